@@ -138,6 +138,7 @@ const restricted: readonly { readonly use: RegExp; readonly allowed: readonly st
     allowed: [
       'src/cli',
       'src/user-code/user-code.ts',
+      'src/user-code/guard/background-work.ts',
       'src/measure/worker/thread-entry.ts',
       'src/measure/worker/process-entry.ts',
       'src/servers/guardian-main.ts',

@@ -5,7 +5,8 @@
 import type { LockStrategy } from '../contract/index.js';
 import { answerRequests, failRequest } from '../user-code/child-process.js';
 import { after } from '../base/clock.js';
-import { addressOf, watchConnections, watchUnseenCode } from '../user-code/connections.js';
+import { addressOf, watchConnections } from '../user-code/connections.js';
+import { watchUnseenCode } from '../user-code/guard/started-code.js';
 import { guardLockNetwork } from '../user-code/guard/lock-network.js';
 import { loadPluginFile, strategyOf } from '../user-code/plugins.js';
 import { serverVariables } from '../user-code/server-variables.js';

@@ -6,7 +6,7 @@ import { lstatSync, rmSync } from 'node:fs';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type GuardianLine, runFolderPrefix } from './guardian.js';
-import { isSameProcess, killProcessTree, killSession, processesWorkingIn } from './process-identity.js';
+import { isSameProcess, killProcessTree, killSession, processesWorkingIn } from '../base/process-identity.js';
 
 const removeAttempts = 20;
 const removeRetryMs = 25;

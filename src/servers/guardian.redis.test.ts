@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { delay, nowMs } from '../base/clock.js';
 import { newTempFolder } from '../base/temp-folder.js';
 import { makeRunFolder } from './guardian.js';
-import { startTimeOf } from './process-identity.js';
+import { startTimeOf } from '../base/process-identity.js';
 import { openServers } from '../backends/open-servers.js';
 
 const goneLimitMs = 30_000;
@@ -121,7 +121,7 @@ describe.skipIf(process.platform !== 'linux')('no server and no temporary folder
 });
 
 test('isSameProcess rejects a process with another start time or folder', async () => {
-  const { isSameProcess } = await import('./process-identity.js');
+  const { isSameProcess } = await import('../base/process-identity.js');
   const startTime = startTimeOf(process.pid)!;
   expect(isSameProcess(process.pid, startTime, process.cwd())).toBe(true);
   expect(isSameProcess(process.pid, `${startTime}0`, process.cwd())).toBe(false);

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { after } from '../base/clock.js';
 import { checkPipes } from '../base/system-errors.js';
 import { systemTempFolder } from '../base/temp-folder.js';
-import { startTimeOf } from './process-identity.js';
+import { startTimeOf } from '../base/process-identity.js';
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { canReach, giveToServerUser, serverUser } from './server-user.js';

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
 import { delay, nowMs } from '../base/clock.js';
 import type { Persistence, Topology } from '../contract/index.js';
-import { startTimeOf } from './process-identity.js';
+import { startTimeOf } from '../base/process-identity.js';
 import { openServers, type RunningServers, type ServerHost } from '../backends/open-servers.js';
 
 const prefix = 'lockbench:control:';

@@ -6,7 +6,7 @@ import { LockbenchError, type Reply, type RestartData } from '../contract/index.
 import { clockAheadMs, type ServerControl } from './host.js';
 import type { Fleet, Member } from './fleet.js';
 import { logName, type Exit, type ServerProcess } from './server-process.js';
-import { signalTo, startTimeOf } from './process-identity.js';
+import { signalTo, startTimeOf } from '../base/process-identity.js';
 import type { ClockFile } from './preload/clock.js';
 import type { Shims } from './preload/preload.js';
 

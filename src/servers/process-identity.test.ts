@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Fleet } from './fleet.js';
 import { runningServersOf, type ServerControl } from './host.js';
-import { killSession, processTreeOf } from './process-identity.js';
+import { killSession, processTreeOf } from '../base/process-identity.js';
 
 afterEach(() => vi.restoreAllMocks());
 

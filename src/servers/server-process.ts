@@ -10,7 +10,7 @@ import type { NodeEndpoint } from './endpoint.js';
 import { LockbenchError } from '../contract/index.js';
 import { canListen, nextPort } from './free-port.js';
 import type { Guardian } from './guardian.js';
-import { processTreeOf, killProcessTree, killSession, signalTo, startTimeOf } from './process-identity.js';
+import { processTreeOf, killProcessTree, killSession, signalTo, startTimeOf } from '../base/process-identity.js';
 import { giveToServerUser, type ServerUser } from './server-user.js';
 
 /**

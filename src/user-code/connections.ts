@@ -1,9 +1,5 @@
 /** Intercepts the outgoing connections of this process, to observe or block them. */
-import childProcesses from 'node:child_process';
-import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
-import { basename } from 'node:path';
-import threads from 'node:worker_threads';
 import type { BackendName } from '../contract/index.js';
 import { isOwnSocket } from './own-socket.js';
 import { stackHere } from './user-code.js';
@@ -38,9 +34,9 @@ export function addressIn(args: readonly unknown[]): string | null {
   return addressOf({ host: host || 'localhost', port: Number(port) });
 }
 
-/** Returns whether the running code opens a connection for an HTTP request. */
+/** Returns whether the running code opens a connection for an HTTP request, by the classes and packages on its stack. */
 export function isWebRequest(address: string): boolean {
-  return /:(80|443)$/.test(address) || /node:_http_|node:https|undici|agent-base/.test(stackHere().stack ?? '');
+  return /:(80|443)$/.test(address) || /ClientRequest|Agent\.|undici|agent-base/.test(stackHere().stack ?? '');
 }
 
 /** Sockets that lockbench itself has opened. Their traffic is not counted as traffic of the user's lock. */
@@ -69,33 +65,6 @@ export function protocolOf(first: Buffer | string): BackendName | null {
   if (/^\*\d+\r\n/.test(start.toString())) return 'redis';
   // PostgreSQL's first message starts with its length, followed by protocol version 3 or an encryption request code.
   return /^0000.{4}(0003|04d2)/.test(start.toString('hex')) ? 'postgres' : null;
-}
-
-/**
- * Calls `onStart` before this process starts a native add-on, a thread or another program. The connections of such code
- * cannot be intercepted.
- * @param onStart Receives a description, such as "loads the native add-on glide.node".
- */
-export function watchUnseenCode(onStart: (what: string) => void): void {
-  const wrap = (target: object, name: string, describe: (first: unknown, second: unknown) => string): void => {
-    const check = ([first, second]: unknown[]): void => {
-      if (!isCompiling()) onStart(describe(first, second));
-    };
-    const watched = new Proxy(Reflect.get(target, name) as (...args: unknown[]) => unknown, {
-      apply: (original, self, args: unknown[]) => (check(args), original.apply(self, args)),
-      construct: (original, args: unknown[], subclass) => (
-        check(args),
-        Reflect.construct(original, args, subclass) as object
-      ),
-    });
-    Reflect.set(target, name, watched);
-  };
-  wrap(process, 'dlopen', (_, file) => `loads the native add-on ${basename(String(file))}`);
-  wrap(childProcesses.ChildProcess.prototype, 'spawn', () => 'starts other programs');
-  for (const name of ['spawnSync', 'execSync', 'execFileSync'])
-    wrap(childProcesses, name, () => 'starts other programs');
-  wrap(threads, 'Worker', () => 'starts threads');
-  syncBuiltinESMExports();
 }
 
 /**

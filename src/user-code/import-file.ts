@@ -45,10 +45,11 @@ export function importFile(
     if (!isHookRegistered) registerHooks({ resolve });
     isHookRegistered = true;
     enterRevision(file);
+    // The guards come first, because an import of `node:sqlite` keeps the functions that it sees first.
+    guardUserCode();
     const isFirst = !latestUrls.has(file);
     const isMixed = isFirst && !needsLoader && !hasLoader && (await importsTypeScript(file));
     if ((needsLoader || isMixed) && !hasLoader) await nextLoader(file);
-    guardUserCode();
     if (isFirst) watchNewFile();
     // Node has cached the modules that it has read without the loader, so they need new URLs.
     if (isMixed) latestUrls.set(file, pathToFileURL(file).href);

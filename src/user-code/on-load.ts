@@ -1,5 +1,5 @@
 import { Module } from 'node:module';
-import { around } from './guard/started-code.js';
+import { around } from './guard/around.js';
 
 /** Calls `patch` with the exports of each matching CommonJS file, as soon as it has loaded. */
 export function onLoad(

@@ -5,8 +5,8 @@ import { hideSecrets } from '../base/passwords.js';
 
 /** A side effect of the user's code that a guard has prevented. */
 export interface Blocked {
-  readonly action: 'change' | 'connect' | 'start';
-  /** The path of a file, the address of a server, or a description of a program or a thread. */
+  readonly action: 'change' | 'connect' | 'start' | 'signal';
+  /** The path of a file, the address of a server, or a description of a program, a thread or a process. */
   readonly target: string;
   /** The line of the user's code, such as `jobs.js:7`. Null if it is unknown. */
   readonly place: string | null;
@@ -50,6 +50,7 @@ export function passWarningsTo(receiver: typeof pass): void {
 const sentences: Readonly<Record<Blocked['action'], (targets: string) => string>> = {
   change: (targets) => `your code tried to delete or overwrite ${targets}. lockbench skipped these changes`,
   connect: (targets) => `lockbench blocked a background connection to ${targets}. Nothing was sent there`,
+  signal: (targets) => `your code tried to signal ${targets}, which it has not started. lockbench skipped that`,
   start: (targets) => `not tested: background work that was about to start ${targets}`,
 };
 

@@ -1,7 +1,7 @@
 /** Decodes the operations and keys of the gRPC calls to etcd, but never a login, a header or a value. */
 import http2, { type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { syncBuiltinESMExports } from 'node:module';
-import { around } from '../../user-code/guard/started-code.js';
+import { around } from '../../user-code/guard/around.js';
 import { BinaryConversation, namesReply, notification, valueReply } from '../shared/binary-conversation.js';
 import type { Reply } from '../shared/conversation.js';
 import { Exchanges, type ExchangeObserver } from '../shared/exchanges.js';

@@ -10,7 +10,7 @@ import { promisify } from 'node:util';
 import { LockbenchError, type Persistence } from '../../contract/index.js';
 import type { PidRequest } from '../../servers/server-process.js';
 import type { PostgresBinaries } from './postgres-binary.js';
-import { startTimeOf } from '../../servers/process-identity.js';
+import { startTimeOf } from '../../base/process-identity.js';
 import { withLibraries } from '../../servers/program-binary.js';
 import type { ServerPlace, ServerProgram } from '../../servers/server-process.js';
 import { giveToServerUser, type ServerUser } from '../../servers/server-user.js';

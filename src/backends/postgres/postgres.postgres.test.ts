@@ -6,7 +6,7 @@ import { noPostgres } from './postgres-binary.js';
 import { findPostgres } from './postgres-binary.js';
 import { runsPostgres, postgres, skipped } from './postgres.testing.js';
 import { keyPrefix } from '../../servers/private.testing.js';
-import { startTimeOf } from '../../servers/process-identity.js';
+import { startTimeOf } from '../../base/process-identity.js';
 import { workingFolders } from '../../base/processes.testing.js';
 import { adviceHere } from '../../servers/advice.testing.js';
 

@@ -2,9 +2,10 @@
  * Installs the guards of the user's files, and keeps work that the user has not named, such as a cron job, from starting
  * programs and threads. This guards against accidents, and is no sandbox.
  */
+import childProcesses from 'node:child_process';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
-import threads, { type WorkerOptions } from 'node:worker_threads';
+import threads, { isMainThread, type WorkerOptions } from 'node:worker_threads';
 import { wholeMessageOf } from '../app-errors.js';
 import { isStartedByLockbench, withBackupsInThread } from '../backups/backup-run.js';
 import { loaderFlags } from '../loader-flags.js';
@@ -15,7 +16,10 @@ import { currentActor, currentWork, isStarting, keepTracing, runAs, traceWork } 
 import type { Actor, AppState } from './actor.js';
 import { guardFiles } from './file-guard.js';
 import { requireConsent, withConsentInThread } from './program-consent.js';
-import { around, beforeProgram, programOf } from './started-code.js';
+import { guardSignals } from './signals.js';
+import { guardSqlite } from './sqlite-guard.js';
+import { around } from './around.js';
+import { beforeProgram, programOf } from './started-code.js';
 
 export interface AppRules extends AppState {
   /** @param what Such as "start the program rm at jobs.js:7". Default: the report gets a warning */
@@ -71,9 +75,22 @@ function guardStarts(app: AppRules | null): void {
   around(threads, 'Worker', (args, go) => (check('a thread'), go(args)));
 }
 
-/** Guards the user's files in this thread, and in each thread that the user's code starts from it. */
+/** Turns `process.execve` into a program followed by an exit, so that all guards of programs apply to it. */
+function execveAsProgram(): void {
+  around(process, 'execve', (args) => {
+    const [file, [argv0, ...rest] = [], env] = args as [string, string[]?, NodeJS.ProcessEnv?];
+    const { error, status } = childProcesses.spawnSync(file, rest, { argv0, env, stdio: 'inherit' });
+    if (error !== undefined) throw error;
+    process.exit(status ?? 1);
+  });
+}
+
+/** Guards the user's files and processes in this thread, and in each thread that the user's code starts from it. */
 export function guardFilesInThreads(isApp: boolean): void {
   guardFiles({ actor, isApp });
+  guardSqlite({ actor, isApp });
+  guardSignals(actor);
+  if (isMainThread) execveAsProgram();
   beforeProgram((command) => actor() === 'lockbench' || requireConsent(command));
   const preload = join(import.meta.dirname, '../backups/thread-preload.js');
   around(threads, 'Worker', (args, go) => {

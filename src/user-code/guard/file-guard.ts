@@ -11,15 +11,23 @@ import { currentWriter, isDisposable } from '../backups/backup-writer.js';
 import { currentPlace, stackHere } from '../user-code.js';
 import { noteBlocked, warnUser } from '../warnings.js';
 import type { Actor } from './actor.js';
-import { changesOf, diagnosticWriters, entriesUnder, type Change, type Changes, type Verb } from './file-changes.js';
+import {
+  changesOf,
+  diagnosticWriters,
+  entriesUnder,
+  entryPath,
+  type Change,
+  type Changes,
+  type Verb,
+} from './file-changes.js';
 import { endings, skipChange, type FileCall } from './skipped-changes.js';
-import { forgetStandIns, hasStandIns, isStandIn, pathPositions, withoutRemoved, withStandIns } from './stand-ins.js';
-import { around } from './started-code.js';
+import { forgetStandIns, hasStandIns, originalOf, pathPositions, withoutRemoved, withStandIns } from './stand-ins.js';
+import { around } from './around.js';
 
 export interface FileRules {
   /** True in an application test. */
   readonly isApp: boolean;
-  actor(): Actor;
+  actor(this: void): Actor;
 }
 
 /** The changes that the code of an application test may make to a file that is older than the run. */
@@ -57,7 +65,7 @@ function isKept({ verb, path }: Change, actor: Actor, isApp: boolean): boolean {
   const stats = statsOf(path);
   // A name that is not valid UTF-8 cannot be looked up, so its age is unknown.
   if (stats === null) return path.includes('\uFFFD') && actor !== 'setup';
-  if (isDisposable(path) || isStandIn(path) || (verb === 'overwrite' && !stats.isFile())) return false;
+  if (isDisposable(path) || originalOf(path) !== undefined || (verb === 'overwrite' && !stats.isFile())) return false;
   if (isApp && allowedInApp[actor]?.includes(verb) === true) return false;
   if (currentWriter().isOld(path, stats)) return true;
   // Another program can create a file during the run, as the user's development server does for an upload.
@@ -107,8 +115,18 @@ function needsCheck({ harmed, created = [] }: Changes): boolean {
   return harmed.length > 0 || created.some((path) => seemRemoved.has(path) || statsOf(path) === null);
 }
 
+/** Returns whether the running code must not overwrite a file. */
+export function mustKeep(path: string, { actor, isApp }: FileRules): boolean {
+  const who = actor();
+  return who !== 'lockbench' && isKept({ verb: 'overwrite', path }, who, isApp);
+}
+
+export function noteSkipped(path: string, place = currentPlace()): void {
+  noteBlocked({ action: 'change', target: relative('', path), place });
+}
+
 /** Returns the paths that make the guard skip a call. Prepares the call if there are none. */
-function check(changes: Changes, rules: FileRules): readonly string[] {
+export function check(changes: Changes, rules: FileRules): readonly string[] {
   const actor = isPartOfCheckedCall() ? 'lockbench' : rules.actor();
   if (actor === 'lockbench') return [];
   const kept = keptPaths(changes, actor, rules.isApp);
@@ -118,7 +136,7 @@ function check(changes: Changes, rules: FileRules): readonly string[] {
     const isFolder = statsOf(path)?.isDirectory() === true;
     if (isRemoval && isFolder) seemRemoved.add(path);
     // The files in a folder say more than the folder.
-    if (kept.length === 1 || !isFolder) noteBlocked({ action: 'change', target: relative('', path), place });
+    if (kept.length === 1 || !isFolder) noteSkipped(path, place);
   }
   if (kept.length === 0) {
     backUp(changes);
@@ -161,6 +179,19 @@ function forEachForm(name: string, wrap: (target: object, key: string, style: Fi
   if (name in fs.promises) wrap(fs.promises, name, 'promise');
 }
 
+/** Calls a function of `node:fs` in any of its forms, and passes its result through `map`. */
+function mapResult(
+  style: FileCall['style'],
+  args: unknown[],
+  go: FileCall['go'],
+  map: (result: never) => unknown,
+): unknown {
+  if (style === 'sync') return map(go(args) as never);
+  if (style === 'promise') return (go(args) as Promise<never>).then(map);
+  const done = args.at(-1) as (error: unknown, result?: unknown) => void;
+  return go(args.with(-1, (error: unknown, result: never) => (error ? done(error) : done(null, map(result)))));
+}
+
 function useStandIns(rules: FileRules): void {
   const isActive = (): boolean => hasStandIns() && !isBusy;
   const isOwnCall = (): boolean => isPartOfCheckedCall() || rules.actor() === 'lockbench';
@@ -174,19 +205,26 @@ function useStandIns(rules: FileRules): void {
   forEachForm('readdir', (target, key, style) =>
     around(target, key, (args, go) => {
       if (!isActive() || isOwnCall()) return go(args);
-      const visible = (entries: never): unknown => unguarded(() => withoutRemoved(args[0], entries));
-      if (style === 'sync') return visible(go(args) as never);
-      if (style === 'promise') return (go(args) as Promise<never>).then(visible);
-      const done = args.at(-1) as (error: unknown, entries?: unknown) => void;
-      return go(
-        args.with(-1, (error: unknown, entries: never) => (error ? done(error) : done(null, visible(entries)))),
-      );
+      return mapResult(style, args, go, (entries) => unguarded(() => withoutRemoved(args[0], entries)));
     }),
   );
 }
 
+/** Notes the files that `mkstemp` creates. Only its result has their names. */
+function noteTemporaryFiles(): void {
+  const noted = (file: { path: unknown }): unknown => {
+    unguarded(() => currentWriter().noteCreated([entryPath(file.path)]));
+    return file;
+  };
+  if ('mkstemp' in fs)
+    forEachForm('mkstemp', (target, key, style) =>
+      around(target, key, (args, go) => mapResult(style, args, go, noted)),
+    );
+}
+
 export function guardFiles(rules: FileRules): void {
   useStandIns(rules);
+  noteTemporaryFiles();
   for (const [name, find] of Object.entries(changesOf))
     forEachForm(name, (target, key, style) => guard(target, key, { name, style }, find, rules));
   for (const [name, find] of Object.entries(diagnosticWriters))

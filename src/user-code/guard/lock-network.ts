@@ -15,7 +15,8 @@ import { stopError } from './background-work.js';
 import { unguarded } from './file-guard.js';
 import { GuardFolder } from './guard-folder.js';
 import { onMissingConsent } from './program-consent.js';
-import { around, StartedCode } from './started-code.js';
+import { around } from './around.js';
+import { StartedCode } from './started-code.js';
 
 export interface LockNetworkRules {
   /** Returns the servers that the lock may use, as `host:port` or the path of a socket. */

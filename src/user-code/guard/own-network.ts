@@ -12,7 +12,8 @@ import { packagesIn, placeIn, placeText, stackHere } from '../user-code.js';
 import { addressesOfVariables } from './given-addresses.js';
 import { watchAnnouncements } from './announcements.js';
 import { variableHint, type GuardSettings } from './guard-rules.js';
-import { around, StartedCode, type StartRules } from './started-code.js';
+import { around } from './around.js';
+import { StartedCode, type StartRules } from './started-code.js';
 
 export interface NetworkRules extends GuardSettings, Pick<StartRules, 'onProgram'> {
   /** The name of the guarded code in messages. Default: "the app" */

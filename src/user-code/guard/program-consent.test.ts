@@ -17,6 +17,7 @@ describe('a program of code that is loading', () => {
       opening,
     ],
     ['in the arguments for a shell', "try { cp.spawnSync('rm', ['old'], { shell: true }) } catch {}", ''],
+    ['that would replace the process', "try { process.execve('/bin/sh', ['sh', '-c', 'rm old']) } catch {}", ''],
     ['of a thread', inThread, 'await app.sleep(100);'],
   ] as const;
 
@@ -32,6 +33,15 @@ describe('a program of code that is loading', () => {
       before: `${refusing} ${allowPrograms}`,
     });
     expect([project.files(), said]).toEqual([{}, []]);
+  });
+
+  it('ends the process with its exit code if it replaces it', async () => {
+    const project = new Project('old');
+    const run = project.run("process.execve('/bin/sh', ['sh', '-c', 'rm $NAME; exit 7'], { NAME: 'old' });", {
+      before: allowPrograms,
+    });
+    await expect(run).rejects.toThrow('code 7');
+    expect(project.files()).toEqual({});
   });
 
   it('is named without its password, with its line', async () => {

@@ -28,7 +28,9 @@ export const pathPositions = {
 } as const;
 
 export const hasStandIns = (): boolean => standIns.size > 0;
-export const isStandIn = (path: string): boolean => [...standIns.values()].includes(path);
+/** Returns the real path that a stand-in replaces. */
+export const originalOf = (path: string): string | undefined =>
+  standIns.keys().find((one) => standIns.get(one) === path);
 
 /** Returns the stand-in of a file. A new one has the content of the file if `keepsContent` is true, and is empty otherwise. */
 export function standInFor(path: string, keepsContent: boolean): string {

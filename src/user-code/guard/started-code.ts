@@ -1,18 +1,21 @@
 /** Guards the code that this process starts, but whose sockets it cannot intercept: programs, threads and native add-ons. */
 import childProcesses, { type ChildProcess, type SpawnOptions } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import threads, { isMainThread, type WorkerOptions } from 'node:worker_threads';
 import { shellQuoted } from '../../base/shell-text.js';
 import type { LockbenchError } from '../../contract/errors.js';
+import { isCompiling } from '../connections.js';
 import { currentPlace } from '../user-code.js';
 import { isOwnWork } from './actor.js';
+import { around, type Around } from './around.js';
 import { addressesIn, addressesOfVariables, libpqAddresses } from './given-addresses.js';
 import { pollMs, preloadOption, refusalIn, shimsIn } from './guard-folder.js';
 import { guardVariable, evaluatePrograms, type GuardSettings } from './guard-rules.js';
 import { inspectProgram, surroundingAddresses, type Inspected } from './inspect-program.js';
+import { nativeLibraries } from './native-code.js';
 import type { Variables } from './shell-commands.js';
 
 /** Read at startup, because an application test replaces the timers. */
@@ -58,18 +61,6 @@ export class StartedCode {
   }
 }
 
-type Around = (args: unknown[], go: (args: unknown[]) => unknown, self: never) => unknown;
-
-/** Wraps a function or a class. It keeps its name and its properties, because libraries read them. */
-export function around(target: object, name: string, run: Around): void {
-  const wrapped = new Proxy(Reflect.get(target, name) as () => unknown, {
-    apply: (original, self, args) => run(args, (given) => Reflect.apply(original, self, given), self as never),
-    construct: (original, args, subclass) =>
-      run(args, (given) => Reflect.construct(original, given, subclass), null as never) as object,
-  });
-  Object.defineProperty(target, name, { value: wrapped, writable: true, configurable: true });
-}
-
 function check(programs: readonly Inspected[], settings: GuardSettings, rules: StartRules): void {
   const error = evaluatePrograms(programs, settings);
   if (error === null) return;
@@ -91,6 +82,21 @@ export function beforeProgram(onStart: (command: string) => void): void {
   const check: Around = (args, go) => (onStart(commandOf(args)), go(args));
   around(childProcesses.ChildProcess.prototype, 'spawn', check);
   for (const name of ['spawnSync', 'execSync', 'execFileSync']) around(childProcesses, name, check);
+}
+
+/**
+ * Calls `onStart` before this process starts a native add-on, a thread or another program. The connections of such code
+ * cannot be intercepted.
+ * @param onStart Receives a description, such as "loads the native add-on glide.node".
+ */
+export function watchUnseenCode(onStart: (what: string) => void): void {
+  const note = (what: string): unknown => isCompiling() || onStart(what);
+  const noteAddOn = (file: unknown): unknown => note(`loads the native add-on ${basename(String(file))}`);
+  around(process, 'dlopen', (args, go) => (noteAddOn(args[1]), go(args)));
+  around(nativeLibraries, 'load', (args, go) => (noteAddOn(args[0]), go(args)));
+  beforeProgram(() => note('starts other programs'));
+  around(threads, 'Worker', (args, go) => (note('starts threads'), go(args)));
+  syncBuiltinESMExports();
 }
 
 /** Returns the name of the first program in a command. */
@@ -178,13 +184,16 @@ function guardAddOns(rules: StartRules): void {
     check([{ program, addresses, isComplete: true }], rules.settings(), rules);
   };
   const checkUnknown = (file: string): void => {
-    const bytes = readFileSync(file);
-    const isClient = ['PQconnect', 'postgresql://', 'redis://'].some((text) => bytes.includes(text));
+    const bytes = existsSync(file) ? readFileSync(file) : null;
+    const contains = (texts: readonly string[]): boolean => texts.some((text) => bytes?.includes(text));
+    // A library that the system finds by its name alone cannot be read, so it may be anything.
+    const isClient = bytes === null || contains(['PQconnect', 'postgresql://', 'redis://']);
     // A library that opens sockets has the name of the system call in its table of symbols.
-    if (!isClient && !['\0connect\0', '\0_connect\0', 'uv_tcp_connect'].some((text) => bytes.includes(text))) return;
+    if (!isClient && !contains(['\0connect\0', '\0_connect\0', 'uv_tcp_connect'])) return;
     const addresses = isClient ? surroundingAddresses({ env: process.env, cwd: process.cwd() }) : [];
     check([{ program: `the native add-on ${basename(file)}`, addresses, isComplete: false }], rules.settings(), rules);
   };
+  around(nativeLibraries, 'load', (args, go) => (checkUnknown(String(args[0])), go(args)));
   around(process, 'dlopen', (args, go) => {
     go(args);
     const [addOn, file] = [Object((args[0] as { exports: unknown }).exports) as AddOn, String(args[1])];

@@ -5,7 +5,8 @@
 import type { Socket } from 'node:net';
 import { answerRequests, failOnEndlessLoop, failRequest } from '../../user-code/child-process.js';
 import { after, delay } from '../../base/clock.js';
-import { addressOf, protocolOf, watchUnseenCode } from '../../user-code/connections.js';
+import { addressOf, protocolOf } from '../../user-code/connections.js';
+import { watchUnseenCode } from '../../user-code/guard/started-code.js';
 import { standInPackages } from '../../user-code/import-file.js';
 import { loadLockModule, lockModuleIn } from '../../user-code/lock-file.js';
 import { isListVariable, serverVariables } from '../../user-code/server-variables.js';

@@ -5,7 +5,7 @@ import type { Exchange } from '../../backends/shared/exchanges.js';
 import { exitWithParent, sendToParentNow } from '../../user-code/child-process.js';
 import { interceptWallClock, stepWallClock } from '../../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
-import { watchUnseenCode } from '../../user-code/connections.js';
+import { watchUnseenCode } from '../../user-code/guard/started-code.js';
 import { loadLockModule, whyNoLock } from '../../user-code/lock-file.js';
 import { errorOf, replaceExit, type LockError } from '../../user-code/user-code.js';
 import { errorData } from '../../contract/errors.js';

@@ -2,7 +2,7 @@
  * Finds the line of the user's code that has sent a command. The proxy sees only bytes, so the client process reports
  * the line when the lock passes the command to `pg`, ioredis or node-redis.
  */
-import { around } from '../../user-code/guard/started-code.js';
+import { around } from '../../user-code/guard/around.js';
 import { onLoad } from '../../user-code/on-load.js';
 import { stackHere, type Place } from '../../user-code/user-code.js';
 import { commandPlaceIn } from '../../user-code/generic-wrapper.js';

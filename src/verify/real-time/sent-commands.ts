@@ -4,7 +4,7 @@
  */
 import { RedisConversation } from '../../backends/redis/redis-conversation.js';
 import { watchConnections } from '../../user-code/connections.js';
-import { around } from '../../user-code/guard/started-code.js';
+import { around } from '../../user-code/guard/around.js';
 
 /** Call this before the lock connects. The returned function ends the recording, and returns the commands. */
 export function recordSentCommands(): () => readonly (readonly string[])[] {

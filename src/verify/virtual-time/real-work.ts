@@ -7,7 +7,9 @@ import { Socket } from 'node:net';
 import { MessagePort } from 'node:worker_threads';
 import { addressIn, isCompiling, isWebRequest } from '../../user-code/connections.js';
 import { isInBackgroundTimer, isLoading } from '../../user-code/guard/actor.js';
+import { nativeLibraries } from '../../user-code/guard/native-code.js';
 import { isHarmless } from '../../user-code/guard/program-consent.js';
+import { isSqliteBusy } from '../../user-code/guard/sqlite-guard.js';
 import { commandOf } from '../../user-code/guard/started-code.js';
 import type { LockbenchError } from '../../contract/errors.js';
 import { notSimulated, otherServer } from './refusal.js';
@@ -85,7 +87,7 @@ export function watchRealWork(globals: Replacements): () => boolean {
   wrap(globals, builtin('node:fs/promises'), inThreadPool['node:fs'], withPromise);
   wrap(globals, Object.getPrototypeOf(crypto.subtle) as object, /^(?!constructor$)/, withPromise);
   wrap(globals, Reflect.get(globalThis, 'WebAssembly') as object, /^(compile|instantiate)$/, withPromise);
-  return () => calls > 0 || hasRequests();
+  return () => calls > 0 || isSqliteBusy() || hasRequests();
 }
 
 /**
@@ -135,6 +137,7 @@ export function refuseRealWork(
   forbid((programs['ChildProcess'] as AnyFunction).prototype as object, /^spawn$/, 'starts other programs');
   forbid(builtin('node:worker_threads'), /^Worker$/, 'starts threads');
   forbid(process, /^dlopen$/, 'loads a native add-on');
+  forbid(nativeLibraries, /^load$/, 'loads a native add-on');
   // The network guard blocks the connections of background timers, such as telemetry, without ending the simulation.
   const isOther = (args: unknown[]): boolean => !isNamed(addressIn(args) ?? '');
   const isOfTimer = (args: unknown[]): boolean =>

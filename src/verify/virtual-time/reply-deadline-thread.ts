@@ -1,6 +1,6 @@
 /** The watchdog thread of `reply-deadline.ts`. */
 import { parentPort } from 'node:worker_threads';
-import { killSession } from '../../servers/process-identity.js';
+import { killSession } from '../../base/process-identity.js';
 import type { WatchedServer } from './reply-deadline.js';
 
 /** Checks are counted instead of time, so that a suspended process (Ctrl-Z) does not miss its deadline. */

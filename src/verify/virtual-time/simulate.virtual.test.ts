@@ -443,6 +443,7 @@ export default async () => {
       ['starts other programs', caught("(await import('node:child_process')).execSync('true')")],
       long(['starts threads', caught("new (await import('node:worker_threads')).Worker('', { eval: true })")]),
       long(['loads a native add-on', caught("process.dlopen({}, 'missing.node')")]),
+      ['loads a native add-on', caught("(await import('node:ffi')).dlopen('missing.so')")],
       long(['uses keyspace notifications', caught("await redis.duplicate().subscribe('__keyevent@0__:expired')")]),
       long([
         'keeps its Redis client in a package',

@@ -10,7 +10,7 @@ import { unguarded } from '../../../user-code/guard/file-guard.js';
 import { onMissingConsent } from '../../../user-code/guard/program-consent.js';
 import { forgetStandIns } from '../../../user-code/guard/stand-ins.js';
 import { OwnNetwork } from '../../../user-code/guard/own-network.js';
-import { around } from '../../../user-code/guard/started-code.js';
+import { around } from '../../../user-code/guard/around.js';
 import { placeIn, placeText, replaceExit, stackHere } from '../../../user-code/user-code.js';
 import { LockbenchError } from '../../../contract/index.js';
 import { Replacements } from '../../virtual-time/replacements.js';

@@ -1,5 +1,5 @@
 /** Notices a call that holds one connection of a `pg` pool while it asks the same pool for another. */
-import { around } from '../../../user-code/guard/started-code.js';
+import { around } from '../../../user-code/guard/around.js';
 import { onLoad } from '../../../user-code/on-load.js';
 import { placeIn, stackHere, type Place } from '../../../user-code/user-code.js';
 

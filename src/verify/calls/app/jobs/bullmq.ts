@@ -1,5 +1,5 @@
 /** Lets the scheduler start the jobs of each BullMQ `Worker`, also of one that Nest has made. BullMQ itself runs them. */
-import { around } from '../../../../user-code/guard/started-code.js';
+import { around } from '../../../../user-code/guard/around.js';
 import type { Handler, Watcher } from './handler.js';
 import { onBullmqWorker } from '../../../../user-code/on-load.js';
 import { messageOf } from '../../../../user-code/app-errors.js';

@@ -1,5 +1,5 @@
 /** Finds the running jobs of the package `cron`, which the scheduler of Nest uses too. A job of another form keeps its timer, which the report names. */
-import { around } from '../../../../user-code/guard/started-code.js';
+import { around } from '../../../../user-code/guard/around.js';
 import { cronFacts, type Watcher } from './handler.js';
 import { onLoad } from '../../../../user-code/on-load.js';
 

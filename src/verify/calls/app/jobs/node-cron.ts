@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { around } from '../../../../user-code/guard/started-code.js';
+import { around } from '../../../../user-code/guard/around.js';
 import { cronFacts, type Handler, type Watcher } from './handler.js';
 
 interface Task {

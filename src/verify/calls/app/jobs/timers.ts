@@ -3,7 +3,7 @@
  * depend on one.
  */
 import { types } from 'node:util';
-import { around } from '../../../../user-code/guard/started-code.js';
+import { around } from '../../../../user-code/guard/around.js';
 import { packagesIn, placeIn, placeText } from '../../../../user-code/user-code.js';
 import type { Handler, Watcher } from './handler.js';
 
