@@ -8,7 +8,6 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { failoverKinds } from '../../src/contract/failover.js';
-import { groupBy } from '../../src/reports/shared/text.js';
 import { publish, unfinished } from '../publish.js';
 import { allCells, topologies, type Cell, type Topology } from './cells.js';
 import type { Outcome } from './run-cell.js';
@@ -65,7 +64,7 @@ async function runAll(queue: Iterable<Cell>): Promise<void> {
 
 function section(topology: Topology): string {
   const own = cells.filter((cell) => cell.topology === topology);
-  const rows = groupBy(own, ({ label }) => label).map(([label, row]) => [label, ...row.map(cellText)]);
+  const rows = [...Map.groupBy(own, ({ label }) => label)].map(([label, row]) => [label, ...row.map(cellText)]);
   const head = ['lock', ...failoverKinds];
   const lines = [head, head.map(() => '---'), ...rows].map((row) => `| ${row.join(' | ')} |`);
   return `## ${titles[topology]}\n\n${lines.join('\n')}`;

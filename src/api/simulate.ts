@@ -86,16 +86,14 @@ export async function simulateWith(
   options: SimulateOptions = {},
 ): Promise<SimulatedLock> {
   const request = { lock: pathOf(lock), options: plainOptions(options) };
-  let onAnswer: (answer: SimulateAnswer) => void = () => {};
+  const { promise, resolve, reject } = Promise.withResolvers<SimulateAnswer>();
   const main = new URL('./simulate-main.js', import.meta.url);
   const backups = startBackups();
-  const child = new Child<SimulateRequest, SimulateAnswer>(main, (answer) => onAnswer(answer), { env, backups });
+  const child = new Child<SimulateRequest, SimulateAnswer>(main, resolve, { env, backups });
   try {
-    const answer = await new Promise<SimulateAnswer>((resolve, reject) => {
-      onAnswer = resolve;
-      void child.ended.then((reason) => reject(new LockbenchError('WORKER_LOST', `the simulation failed: ${reason}`)));
-      child.send(request);
-    });
+    void child.ended.then((reason) => reject(new LockbenchError('WORKER_LOST', `the simulation failed: ${reason}`)));
+    child.send(request);
+    const answer = await promise;
     if (answer.kind === 'failed') throw fromErrorData(answer.error);
     return answer.result;
   } finally {

@@ -100,11 +100,8 @@ export class ServerHosts {
 
   /** Returns the `ServerHost` that provides the servers of a backend, such as Redis. Creates it on the first call. */
   hostFor(name: BackendName): Promise<ServerHost> {
-    let host = this.#open.get(name);
-    if (host !== undefined) return host;
-    host = openServers(name, { ...this.settings, persistence: persistenceFor(name, this.settings) });
-    this.#open.set(name, host);
-    return host;
+    const settings = { ...this.settings, persistence: persistenceFor(name, this.settings) };
+    return this.#open.getOrInsertComputed(name, () => openServers(name, settings));
   }
 
   /** Returns whether the user has given addresses of running servers for this backend. */
@@ -131,5 +128,9 @@ export class ServerHosts {
         ),
       ),
     );
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }

@@ -55,8 +55,7 @@ export class Deadlines {
 
   #queue(timeoutMs: number): Fifo<Expiring> {
     if (timeoutMs === this.#lastTimeoutMs) return this.#lastQueue;
-    let queue = this.#queues.get(timeoutMs);
-    if (queue === undefined) this.#queues.set(timeoutMs, (queue = new Fifo()));
+    const queue = this.#queues.getOrInsertComputed(timeoutMs, () => new Fifo());
     this.#lastTimeoutMs = timeoutMs;
     this.#lastQueue = queue;
     return queue;

@@ -16,9 +16,7 @@ export async function withHeartbeat<T>(
   };
   const beat = (): void => show(`${current} (${Math.round((nowMs() - startMs) / 1000)} s so far)`);
   let stop = after(silenceMs, beat);
-  try {
-    return await work({ ...observer, phase: (text) => show((current = text)) });
-  } finally {
-    stop();
-  }
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => stop());
+  return await work({ ...observer, phase: (text) => show((current = text)) });
 }

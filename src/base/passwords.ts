@@ -52,18 +52,13 @@ const spellings = new Map<string, readonly string[]>();
 
 /** Returns every spelling of every secret. The longest comes first, because one secret can contain another. */
 function allSpellings(env: NodeJS.ProcessEnv): readonly string[] {
-  const all = [...passwords, ...secretsIn(env)].flatMap((secret) => {
-    const known = spellings.get(secret) ?? spellingsOf(secret);
-    spellings.set(secret, known);
-    return known;
-  });
+  const all = [...passwords, ...secretsIn(env)].flatMap((secret) => spellings.getOrInsertComputed(secret, spellingsOf));
   return [...new Set(all)].sort((a, b) => b.length - a.length);
 }
 
 /** Masks a password where it stands alone, but not inside a word, an option or the scheme of a URL. */
 function hideWord(text: string, password: string): string {
-  const escaped = password.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-  return text.replace(new RegExp(`(?<![\\w-])${escaped}(?![\\w-]|://)`, 'g'), mask);
+  return text.replace(new RegExp(`(?<![\\w-])${RegExp.escape(password)}(?![\\w-]|://)`, 'g'), mask);
 }
 
 function hideWhole(text: string, secret: string): string {

@@ -1,6 +1,7 @@
 /** Reads text files in UTF-8, or in UTF-16 with a byte order mark, as editors on Windows may save them. */
 import { isUtf8 } from 'node:buffer';
-import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
+import { readFileSync, readSync } from 'node:fs';
+import { openFile } from './open-file.js';
 
 const chunkBytes = 64 * 1024;
 const encodingOfMark: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
@@ -15,19 +16,15 @@ export function readSmallFile(path: string): string {
  * as /dev/zero.
  */
 export function readSmallBytes(path: string, limitMegabytes = 16): Buffer {
-  const file = openSync(path, 'r');
-  try {
-    const chunks: Buffer[] = [];
-    for (let total = 0; ;) {
-      const chunk = Buffer.alloc(chunkBytes);
-      const length = readSync(file, chunk);
-      if (length === 0) return Buffer.concat(chunks);
-      total += length;
-      if (total > limitMegabytes * 1024 * 1024) throw new Error(`${path} is larger than ${limitMegabytes} MB`);
-      chunks.push(chunk.subarray(0, length));
-    }
-  } finally {
-    closeSync(file);
+  using file = openFile(path, 'r');
+  const chunks: Buffer[] = [];
+  for (let total = 0; ;) {
+    const chunk = Buffer.alloc(chunkBytes);
+    const length = readSync(file.fd, chunk);
+    if (length === 0) return Buffer.concat(chunks);
+    total += length;
+    if (total > limitMegabytes * 1024 * 1024) throw new Error(`${path} is larger than ${limitMegabytes} MB`);
+    chunks.push(chunk.subarray(0, length));
   }
 }
 

@@ -1,7 +1,7 @@
 /** Turns operating system errors, such as EMFILE, into messages that explain the cause and the fix. */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { ChildProcess } from 'node:child_process';
-import { LockbenchError, errorCodes, exitCodes } from '../contract/index.js';
+import { LockbenchError, errorCodes, errorData, exitCodes, fromErrorData } from '../contract/errors.js';
 
 /**
  * Errors that occur when a system resource runs out. `sign` is a pattern for the error message. The error code is not
@@ -54,6 +54,13 @@ const refusals: readonly string[] = ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR'];
  * Returns other errors unchanged.
  */
 export function explainSystemError(error: unknown): unknown {
+  if (error instanceof SuppressedError) {
+    const first = explainSystemError(error.suppressed);
+    const both = fromErrorData(errorData(new SuppressedError(error.error, first)));
+    // The report of a bug prints the stack, which must show where the first error was thrown.
+    const frames = /\n +at [^]*/.exec(first instanceof Error ? String(first.stack) : '')?.[0] ?? '';
+    return Object.assign(both, { stack: both.message + frames });
+  }
   // Leaves usage errors unchanged, and also errors that already explain the fix.
   if (error instanceof LockbenchError && (errorCodes[error.code] === exitCodes.usage || isExplained(error)))
     return error;

@@ -44,29 +44,26 @@ export async function ciCommand(args: Args): Promise<number> {
   checkReports(steps, file);
   const prepared: PreparedCommand[] = [];
   const progress = progressFor(args);
-  try {
-    const asking = <T>({ options }: ConfigStep, work: () => Promise<T>): Promise<T> =>
-      withConsent({ ...options, ...args }, work);
-    for (const step of steps)
-      prepared.push(await asking(step, () => prepare(step, file, args, (text) => progress.phase(text))));
-    progress.end();
-    if (args['dry-run'] === true) {
-      for (const text of prepared.flatMap(({ warnings = [] }) => warnings)) progress.note(text);
-      await print(`${steps.map(commandOf).join('\n')}\n`);
-      return exitCodes.ok;
-    }
-    const permissions: ServerPermission[] = [];
-    for (const [at, step] of prepared.entries())
-      permissions.push(
-        await asking(steps[at], () => checkOtherServers(step, { ...steps[at].options, ...args }, progress)),
-      );
-    const results = await runAll(steps, prepared, permissions, args);
-    const { text, exitCode } = concludeSteps(steps, results);
-    await print(text);
-    return exitCode;
-  } finally {
-    for (const step of prepared) step.dispose();
+  using cleanUp = new DisposableStack();
+  const asking = <T>({ options }: ConfigStep, work: () => Promise<T>): Promise<T> =>
+    withConsent({ ...options, ...args }, work);
+  for (const step of steps)
+    prepared.push(await asking(step, () => prepare(step, file, args, cleanUp, (text) => progress.phase(text))));
+  progress.end();
+  if (args['dry-run'] === true) {
+    for (const text of prepared.flatMap(({ warnings = [] }) => warnings)) progress.note(text);
+    await print(`${steps.map(commandOf).join('\n')}\n`);
+    return exitCodes.ok;
   }
+  const permissions: ServerPermission[] = [];
+  for (const [at, step] of prepared.entries())
+    permissions.push(
+      await asking(steps[at], () => checkOtherServers(step, { ...steps[at].options, ...args }, progress)),
+    );
+  const results = await runAll(steps, prepared, permissions, args);
+  const { text, exitCode } = concludeSteps(steps, results);
+  await print(text);
+  return exitCode;
 }
 
 /** Throws if two steps write to the same report file, because the second report would replace the first one. */
@@ -105,17 +102,17 @@ async function prepare(
   { section, title, options }: ConfigStep,
   file: string,
   args: Args,
+  cleanUp: DisposableStack,
   onPhase: (text: string) => void,
 ): Promise<PreparedCommand> {
-  let step: PreparedCommand | undefined;
   try {
     chooseLoading(options, onPhase);
-    step = await prepares[section]({ _: [section], ...options, config: file, quiet: args['quiet'] }, onPhase);
+    const step = await prepares[section]({ _: [section], ...options, config: file, quiet: args['quiet'] }, onPhase);
+    cleanUp.use(step.temporary);
     await refuseUnusableInputs(step.locks);
     await refuseWrongPrograms(step.locks);
     return step;
   } catch (error) {
-    step?.dispose();
     if (!(error instanceof LockbenchError)) throw error;
     const message = error.message
       .split('\n')

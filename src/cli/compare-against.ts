@@ -100,7 +100,6 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
   return {
     plan: { ...against, realTime: against.realTime.map((one) => one.plan) },
     locks: isIdentical ? ofThresholds : [candidate, ...(against.baseline === null ? [] : [against.baseline])],
-    dispose() {},
     async run(progress, interruption, onReport) {
       const document = await compareAgainst(against, {
         out,

@@ -63,7 +63,6 @@ export async function prepareCallsAgainst(
   return {
     plan,
     locks: [],
-    dispose() {},
     async run(progress, interruption, onReport) {
       const document = await compareCalls(plan, {
         out,

@@ -103,7 +103,6 @@ export async function prepareTwoRuns(args: Args): Promise<PreparedCommand> {
   return {
     plan,
     locks: [],
-    dispose() {},
     run(progress, _, onReport) {
       const page = runPage(result);
       onReport?.(page);

@@ -59,7 +59,7 @@ async function prepare(
       plan: comparison.plan,
       locks: comparison.benchmark.strategies,
       warnings: comparison.warnings,
-      dispose: () => revisions.remove(),
+      temporary: { [Symbol.dispose]: () => revisions.remove() },
       async run(progress, interruption, onReport) {
         const note = (text: string): void => progress.note(text);
         progress.header(header);

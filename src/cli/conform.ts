@@ -46,7 +46,6 @@ export const prepareConformance: PrepareCommand = async (args) => {
   return {
     plan: { contestants, cases: names ?? cases.map(({ name }) => name) },
     locks: contestants as readonly StrategyPlan[],
-    dispose: () => {},
     async run(progress, interruption) {
       const found = await conform({
         contestants,

@@ -2,7 +2,7 @@
 import { defaultOf, optionsOf } from '../plan/command-options.js';
 import { commandLine } from '../base/command-line.js';
 import { configFile, infoOptions, type Command, type Option } from '../plan/options.js';
-import { groupBy, wrap } from '../reports/shared/text.js';
+import { wrap } from '../reports/shared/text.js';
 
 type Words = readonly [words: string, help: string];
 
@@ -241,9 +241,8 @@ export function helpText(columns: number, command: Command = 'run'): string {
   const { examples } = commandHelp[command];
   const all = Object.entries(optionsOf(command));
   const first = (mostUsed[command] ?? []).flatMap((name) => all.filter(([one]) => one === name));
-  const groups = groupBy([...first, ...all.filter((one) => !first.includes(one))], (one) =>
-    first.includes(one) ? 'Most used options' : one[1].group,
-  );
+  const ordered = new Set([...first, ...all]);
+  const groups = [...Map.groupBy(ordered, (one) => (first.includes(one) ? 'Most used options' : one[1].group))];
   const sections = [
     usageOf(command, columns),
     [

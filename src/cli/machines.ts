@@ -25,11 +25,9 @@ export async function withMachines<T>(
   ]);
   const endpoint = coordinatorEndpoint(textOption(args, 'join'), process.env);
   const machines = await gathered.gather(endpoint, plan.machines, { tested: external, observer, signal });
-  try {
-    return await run(machines);
-  } finally {
-    await machines.close();
-  }
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => machines.close());
+  return await run(machines);
 }
 
 export async function workerCommand(args: Args): Promise<number> {

@@ -29,18 +29,16 @@ export async function recordDebate(): Promise<{ readonly stories: DebateStories;
   for (const [lock, checksTokens] of locks) {
     const { strategy: plan } = await planSimulation(`${lock}${checksTokens ? '-fenced' : ''}`, {});
     const runner = await VirtualRunner.open({ strategy: plan, signal: new AbortController().signal });
-    try {
-      const { redis, ...clients } = runner.versions;
-      versions = [redis, ...Object.entries(clients).map((one) => one.join(' '))].join(', ');
-      for (const worker of workerTroubles)
-        for (const server of [...serverTroubles, ...(lock === 'failover' ? (['replica'] as const) : [])]) {
-          const choice = { lock, worker, server, checksTokens };
-          const story = await runner.pay(choice);
-          stories[choiceKey(choice)] = { ...story, verdict: verdictOf(choice, story) };
-        }
-    } finally {
-      await runner.close();
-    }
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(() => runner.close());
+    const { redis, ...clients } = runner.versions;
+    versions = [redis, ...Object.entries(clients).map((one) => one.join(' '))].join(', ');
+    for (const worker of workerTroubles)
+      for (const server of [...serverTroubles, ...(lock === 'failover' ? (['replica'] as const) : [])]) {
+        const choice = { lock, worker, server, checksTokens };
+        const story = await runner.pay(choice);
+        stories[choiceKey(choice)] = { ...story, verdict: verdictOf(choice, story) };
+      }
   }
   return { stories, versions };
 }

@@ -12,7 +12,7 @@ import { prepareRun } from './run.js';
 async function planOf(words: readonly string[]): Promise<unknown> {
   const args = await parseArguments(words, ['run', 'compare']);
   const step = await (args._[0] === 'compare' ? prepareComparison : prepareRun)(args, () => {});
-  step.dispose();
+  step.temporary?.[Symbol.dispose]();
   return step.plan;
 }
 

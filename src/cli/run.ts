@@ -29,7 +29,6 @@ export async function prepareBenchmark(
     plan,
     locks: plan.strategies,
     warnings,
-    dispose: () => {},
     async run(progress, interruption, onReport) {
       const note = (text: string): void => progress.note(text);
       progress.header([...describePlan(plan), ...estimateLines(expectedTime([plan], searches === 'never'))]);

@@ -72,7 +72,6 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
   return {
     plan,
     locks,
-    dispose: () => {},
     async run(progress, interruption) {
       if (!isImpossible) await requireServers(file === undefined ? locks : locks.slice(0, 1));
       const startedAt = wallClock();

@@ -32,7 +32,6 @@ export const prepareSimulation: PrepareCommand = async (args) => {
     plan,
     locks: [plan.strategy],
     isVirtual: plan.isRealTime !== true,
-    dispose: () => {},
     async run(progress, interruption) {
       const { strategy, story, forMs } = plan;
       const what =
@@ -74,7 +73,6 @@ export function prepareCalls(
   return {
     plan,
     locks: [],
-    dispose: () => {},
     async run(progress, interruption) {
       const { simulateCalls } = await import('../verify/calls/simulate-calls.js');
       const onNote = (text: string): void => progress.note(text);

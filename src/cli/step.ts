@@ -24,7 +24,8 @@ export interface PreparedCommand extends LocksOfCommand {
    * @param onReport Gets the report, whose verdict can say more than the exit code
    */
   run(progress: Progress, interruption: Interruption, onReport?: (page: Page) => void): Promise<number>;
-  dispose(): void;
+  /** Files that the command needs until it ends, such as a checkout of a git revision. */
+  readonly temporary?: Disposable;
 }
 
 export type PrepareCommand = (args: Args, onPhase: (text: string) => void) => Promise<PreparedCommand>;
@@ -51,23 +52,19 @@ async function prepareAndRun(
   progress: Progress,
   interruption: Interruption,
 ): Promise<number> {
-  let step: PreparedCommand | null = null;
-  try {
-    chooseLoading(args, (text) => progress.phase(text));
-    step = await Promise.race([prepare(args, (text) => progress.phase(text)), interrupted(interruption)]);
-    if (step === null) return interruption.exitCode();
-    if (args['dry-run'] !== true) {
-      const permission = await Promise.race([checkOtherServers(step, args, progress), interrupted(interruption)]);
-      if (permission === null) return interruption.exitCode();
-      setPermission(permission);
-      return await step.run(progress, interruption);
-    }
-    for (const text of step.warnings ?? []) progress.note(text);
-    await print(`${JSON.stringify(step.plan, null, 2)}\n`);
-    return exitCodes.ok;
-  } finally {
-    step?.dispose();
+  chooseLoading(args, (text) => progress.phase(text));
+  const step = await Promise.race([prepare(args, (text) => progress.phase(text)), interrupted(interruption)]);
+  if (step === null) return interruption.exitCode();
+  using _temporary = step.temporary;
+  if (args['dry-run'] !== true) {
+    const permission = await Promise.race([checkOtherServers(step, args, progress), interrupted(interruption)]);
+    if (permission === null) return interruption.exitCode();
+    setPermission(permission);
+    return await step.run(progress, interruption);
   }
+  for (const text of step.warnings ?? []) progress.note(text);
+  await print(`${JSON.stringify(step.plan, null, 2)}\n`);
+  return exitCodes.ok;
 }
 
 export function chooseLoading(args: RawOptions, onPhase: (text: string) => void): void {

@@ -124,7 +124,6 @@ async function prepare(
     plan,
     locks: first.strategies,
     warnings,
-    dispose: () => {},
     async run(progress, interruption) {
       const note = (text: string): void => progress.note(text);
       // Another copy of the command may have resumed the sweep while this one loaded the user's code.

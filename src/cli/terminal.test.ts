@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { terminalStyle } from './terminal.js';
 
@@ -30,5 +31,49 @@ describe('terminalStyle', () => {
 
   it('returns no colours and no redrawing for a terminal with TERM=dumb', () => {
     expect(terminalStyle(terminal, { TERM: 'dumb' })).toMatchObject({ colour: false, live: false });
+  });
+});
+
+describe('reportError, if the work and its clean-up both fail', () => {
+  const from = (path: string): string => JSON.stringify(new URL(path, import.meta.url));
+
+  /** Throws `error` in a block with two resources that cannot be disposed of, and reports the result. */
+  function report(error: string, send = 'error'): { readonly status: number | null; readonly stderr: string } {
+    const code = `import { reportError } from ${from('./terminal.js')};
+      import { LockbenchError, errorData, fromErrorData } from ${from('../contract/errors.js')};
+      const failing = (message) => ({ [Symbol.dispose]() { throw new Error(message); } });
+      function work() { throw ${error}; }
+      try {
+        using server = failing('no space left on device'), client = failing('the client hangs');
+        work();
+      } catch (error) {
+        process.exitCode = reportError(${send});
+      }`;
+    const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', code], { encoding: 'utf8' });
+    return { status, stderr };
+  }
+
+  const cleanUp =
+    'The clean-up failed too: Error: the client hangs\nThe clean-up failed too: Error: no space left on device';
+
+  it.each([
+    ['in this thread', 'error'],
+    ['from another thread', 'fromErrorData(errorData(error))'],
+  ])('keeps all messages, the hint and the exit code of an error %s', (_, send) => {
+    const { status, stderr } = report("new LockbenchError('BAD_PLAN', 'no such lock', 'Name one.')", send);
+    expect([status, stderr]).toEqual([2, expect.stringContaining(`: no such lock\n${cleanUp}\nName one.\n`)]);
+  });
+
+  it("explains the work's system error, and not that of the clean-up", () => {
+    const { status, stderr } = report("Object.assign(new Error('denied'), { code: 'EACCES', path: '/out' })");
+    expect([status, stderr]).toEqual([3, expect.stringContaining(`access to /out: denied\n${cleanUp}\nChange the`)]);
+  });
+
+  it('shows where a bug was thrown', () => {
+    const { status, stderr } = report("new TypeError('not a function')");
+    expect([status, stderr]).toEqual([
+      1,
+      expect.stringContaining(`TypeError: not a function\n${cleanUp}\n    at work`),
+    ]);
   });
 });

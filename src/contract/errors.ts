@@ -85,6 +85,11 @@ export interface ErrorData {
 
 /** Converts an error to plain data, which can be sent to another thread. Unexpected errors get the code INTERNAL. */
 export function errorData(error: unknown): ErrorData {
+  if (error instanceof SuppressedError) {
+    // `using` throws this if both the work and its clean-up fail. The error of the work decides the exit code.
+    const first = errorData(error.suppressed);
+    return { ...first, message: `${first.message}\nThe clean-up failed too: ${errorData(error.error).message}` };
+  }
   if (error instanceof LockbenchError) return { code: error.code, message: error.message, hint: error.hint };
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   return { code: 'INTERNAL', message, hint: '' };

@@ -8,7 +8,6 @@ import { visible } from '../base/terminal-text.js';
 import { linesOf } from './shared/diagram.js';
 import type { JunitCase, Page, Reporter } from './shared/page.js';
 import { skippedLines } from './shared/status.js';
-import { groupBy } from './shared/text.js';
 
 /** The labels for test cases whose names are fixed by JUnit, by group and name. */
 const caseLabels: ReadonlyMap<string, string> = new Map([
@@ -65,7 +64,7 @@ function statusAnnotations(page: Page): readonly string[] {
 function onePerLine(cases: readonly JunitCase[]): readonly JunitCase[] {
   const keyOf = (one: JunitCase): string =>
     one.place ? `${relative('', one.place.file)}:${one.place.line}` : String(cases.indexOf(one));
-  return groupBy(cases, keyOf).map(([, all]) => ({
+  return [...Map.groupBy(cases, keyOf)].map(([, all]) => ({
     ...all[0],
     name: all.map(({ name }) => name).join(', '),
     message: all.map(({ message }) => message).join('\n'),

@@ -20,7 +20,7 @@ import {
   type ReportStyle,
   type Table,
 } from './shared/page.js';
-import { groupBy, wrap } from './shared/text.js';
+import { wrap } from './shared/text.js';
 import { diagnosticLines, indented, labelledLines, traceLines } from './shared/diagnostic-text.js';
 import { drawTimeline } from './shared/timeline.js';
 import { firstScreenOf } from './shared/first-screen.js';
@@ -252,7 +252,7 @@ function tableLines(table: Table, width: number, paint: Paint): readonly string[
 }
 
 function namesOf(columns: readonly Column[]): string {
-  return groupBy(columns, ({ rank }) => String(rank))
+  return [...Map.groupBy(columns, ({ rank }) => rank)]
     .map(([, [{ group, title }, ...others]]) => (others.length > 0 ? (group ?? title) : title))
     .join(', ');
 }
@@ -277,7 +277,7 @@ function matrixLines({ columns, rows }: Matrix, width: number, paint: Paint): re
             ...wrap(cell.note, width, hang).map((line) => paint(inks[level] ?? 'dim', line)),
           ]),
       ),
-      ...groupBy(others, ({ cell }) => cell.note).flatMap(([note, of]) => {
+      ...[...Map.groupBy(others, ({ cell }) => cell.note)].flatMap(([note, of]) => {
         const [first, ...more] = wrap(`${note}: ${of.map(({ row }) => row.label).join(', ')}`, width, hang);
         return [`${mark(of[0].cell)}${first.trimStart()}`, ...more];
       }),

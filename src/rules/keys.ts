@@ -54,12 +54,11 @@ const zipfShares = new Map<number, number>();
 export function hottestShare(choice: KeyChoice, keys: number): number {
   if (choice === 'hot') return 0.9 + 0.1 / keys;
   if (choice !== 'zipf') return 1 / keys;
-  const known = zipfShares.get(keys);
-  if (known !== undefined) return known;
-  let sum = 0;
-  for (let k = 0; k < keys; k += 1) sum += 1 / (k + 1) ** zipfExponent;
-  zipfShares.set(keys, 1 / sum);
-  return 1 / sum;
+  return zipfShares.getOrInsertComputed(keys, () => {
+    let sum = 0;
+    for (let k = 0; k < keys; k += 1) sum += 1 / (k + 1) ** zipfExponent;
+    return 1 / sum;
+  });
 }
 
 /** Like `hottestShare`, but also for recorded traffic, where each request counts by the length of its job. */

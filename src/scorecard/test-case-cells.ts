@@ -50,13 +50,11 @@ async function withRealRunner(plan: Plan, signal: AbortSignal, use: (runner: Run
   await withOwnServers(strategy, plan, async (setup) => {
     const stored = await openStoredLocks(setup);
     const runner = new RealRunner({ ...setup, signal }, stored, others, {});
-    try {
-      await runner.prepare();
-      await use(runner);
-    } finally {
-      await runner.close();
-      await stored.close?.();
-    }
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(() => stored.close?.());
+    cleanUp.defer(() => runner.close());
+    await runner.prepare();
+    await use(runner);
   });
 }
 

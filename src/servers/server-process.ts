@@ -3,7 +3,7 @@
  * Otherwise, Ctrl-C would stop the server before lockbench has finished.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { delay, nowMs } from '../base/clock.js';
 import type { NodeEndpoint } from './endpoint.js';
@@ -12,6 +12,7 @@ import { canListen, nextPort } from './free-port.js';
 import type { Guardian } from './guardian.js';
 import { processTreeOf, killProcessTree, killSession, signalTo, startTimeOf } from '../base/process-identity.js';
 import { giveToServerUser, type ServerUser } from './server-user.js';
+import { openFile } from '../base/open-file.js';
 
 /**
  * A pending request that asks a server for its process ID. The answer shows whether the port belongs to the newly
@@ -264,18 +265,14 @@ function launch(
   const { folder, user } = place;
   // Writes the output of the process to this file. If the server cannot load a shared library, the reason appears only
   // in this output.
-  const log = openSync(logPath, 'a', 0o600);
-  try {
-    return spawn(program.path, program.args(place), {
-      cwd: folder,
-      detached: true,
-      stdio: ['ignore', log, log],
-      env: { PATH: process.env['PATH'], ...program.env(place), ...env },
-      ...(user === null ? {} : { uid: user.uid | 0, gid: user.gid | 0 }),
-    });
-  } finally {
-    closeSync(log);
-  }
+  using log = openFile(logPath, 'a', 0o600);
+  return spawn(program.path, program.args(place), {
+    cwd: folder,
+    detached: true,
+    stdio: ['ignore', log.fd, log.fd],
+    env: { PATH: process.env['PATH'], ...program.env(place), ...env },
+    ...(user === null ? {} : { uid: user.uid | 0, gid: user.gid | 0 }),
+  });
 }
 
 /** Returns the last log lines of the process `pid`. Skips lines from earlier starts of the server. */

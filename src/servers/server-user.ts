@@ -73,9 +73,7 @@ export async function reachableBinary(
   }
   const place = join(dir, 'bin');
   const key = `${place}\n${binary.path}`;
-  let copy = copies.get(key);
-  if (copy === undefined) copies.set(key, (copy = copyBinary(binary, place)));
-  return copy;
+  return copies.getOrInsertComputed(key, () => copyBinary(binary, place));
 }
 
 const copiedFolders = new Map<string, Promise<string>>();
@@ -86,9 +84,7 @@ export async function reachableFolder(folder: string, user: ServerUser | null, d
   if (user === null || (canReach(folder, user) && canReach(await realpath(folder), user))) return folder;
   const place = join(dir, 'programs', basename(folder));
   const key = `${place}\n${folder}`;
-  let copy = copiedFolders.get(key);
-  if (copy === undefined) copiedFolders.set(key, (copy = copyFolder(folder, place)));
-  return copy;
+  return copiedFolders.getOrInsertComputed(key, () => copyFolder(folder, place));
 }
 
 async function copyFolder(folder: string, place: string): Promise<string> {

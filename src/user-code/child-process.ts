@@ -232,14 +232,12 @@ export class RequestChild<Request extends Message, Answer extends Message> exten
     if (this.#lost !== null) this.#onLost(this.#lost);
     startTimer();
     this.send(request);
-    try {
-      const message = await answer;
-      if (message.kind === kind) return message as Extract<Answer, { readonly kind: K }>;
-      if (message.kind === 'failed') throw fromErrorData((message as Extract<Report, { kind: 'failed' }>).error);
-      throw this.#lostError(`the process sent an unexpected reply: ${message.kind}`);
-    } finally {
-      stopTimer();
-    }
+    using cleanUp = new DisposableStack();
+    cleanUp.defer(() => stopTimer());
+    const message = await answer;
+    if (message.kind === kind) return message as Extract<Answer, { readonly kind: K }>;
+    if (message.kind === 'failed') throw fromErrorData((message as Extract<Report, { kind: 'failed' }>).error);
+    throw this.#lostError(`the process sent an unexpected reply: ${message.kind}`);
   }
 
   #lose(reason: string): void {

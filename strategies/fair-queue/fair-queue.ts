@@ -177,8 +177,7 @@ export class FairQueue {
 
   #wait(waiter: Waiter, held: number): void {
     const { key } = waiter.spec;
-    let line = this.#lines.get(key);
-    if (line === undefined) this.#lines.set(key, (line = this.#lineFor(key)));
+    const line = this.#lines.getOrInsertComputed(key, () => this.#lineFor(key));
     if (!waiter.queued) line.join(waiter);
     waiter.queued = true;
     if (held === 0) waiter.minoritySinceMs = null;

@@ -88,8 +88,7 @@ export async function openEtcdAdmin(endpoint: NodeEndpoint, timeoutMs: number): 
     close();
     for (const listener of lostListeners) listener();
   };
-  let opened: (how: 'up' | 'refused' | 'silent') => void = () => {};
-  const opening = new Promise<'up' | 'refused' | 'silent'>((resolve) => (opened = resolve));
+  const { promise: opening, resolve: opened } = Promise.withResolvers<'up' | 'refused' | 'silent'>();
   const channel = new GrpcChannel(endpoint, timeoutMs, deadlines, {
     up: () => opened('up'),
     refused: () => opened('refused'),

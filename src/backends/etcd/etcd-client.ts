@@ -159,16 +159,12 @@ const options = {
 } as const;
 
 export async function openEtcdClient(request: ClientRequest): Promise<BackendClient<'etcd'>> {
-  const cluster = await new Promise<EtcdClient>((resolve) => {
-    const ready = (): void => {
-      stopTimer();
-      resolve(opened);
-    };
-    const stopTimer = after(request.readyWaitMs, ready);
-    const opened: EtcdClient = new EtcdClient(request.endpoints, request.connectTimeoutMs, () => {
-      if (opened.up) ready();
-    });
+  const { promise: ready, resolve } = Promise.withResolvers<void>();
+  const stopTimer = after(request.readyWaitMs, resolve);
+  const cluster: EtcdClient = new EtcdClient(request.endpoints, request.connectTimeoutMs, () => {
+    if (cluster.up) resolve();
   });
+  await ready.then(stopTimer);
   return {
     name: 'etcd',
     client: cluster,

@@ -43,9 +43,7 @@ export class Message {
       const number = Number(tag >> 3n);
       const kind = Number(tag & 7n);
       const [value, next] = this.#value(kind, afterTag);
-      const values = this.#fields.get(number);
-      if (values === undefined) this.#fields.set(number, [value]);
-      else values.push(value);
+      this.#fields.getOrInsert(number, []).push(value);
       at = next;
     }
   }

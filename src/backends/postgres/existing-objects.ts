@@ -94,13 +94,7 @@ export class ExistingObjects {
     user: string,
     private readonly defaultPath: readonly string[],
   ) {
-    const byName = new Map<string, CatalogRow[]>();
-    for (const row of rows) {
-      const key = `${row.kind} ${row.name}`;
-      if (!byName.has(key)) byName.set(key, []);
-      byName.get(key)?.push(row);
-    }
-    this.#byName = byName;
+    this.#byName = Map.groupBy(rows, ({ kind, name }) => `${kind} ${name}`);
     this.#roles = [user];
     this.#path = defaultPath;
     this.#otherPaths = [

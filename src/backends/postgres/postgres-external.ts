@@ -64,19 +64,16 @@ async function openTogether(endpoint: NodeEndpoint, count: number, locks: readon
   const results = await Promise.allSettled(Array.from({ length: count }, () => Visitor.connect(endpoint)));
   const visitors = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   const [failure] = results.flatMap((result) => (result.status === 'rejected' ? (result.reason as Error) : []));
-  try {
-    for (const visitor of visitors.slice(0, clientsToRepeat)) {
-      await visitor.exchange();
-      await visitor.exchange();
-    }
-    const sharesSessions = visitors.some((visitor) => visitor.sharesSession);
-    if (sharesSessions) refuseLocksWithSession(endpoint, locks);
-    if (failure !== undefined)
-      throw visitors.length === 0 ? failure : tooFew(endpoint, visitors.length, count, failure);
-    return sharesSessions;
-  } finally {
-    for (const visitor of visitors) visitor.close();
+  using cleanUp = new DisposableStack();
+  for (const visitor of visitors) cleanUp.defer(() => visitor.close());
+  for (const visitor of visitors.slice(0, clientsToRepeat)) {
+    await visitor.exchange();
+    await visitor.exchange();
   }
+  const sharesSessions = visitors.some((visitor) => visitor.sharesSession);
+  if (sharesSessions) refuseLocksWithSession(endpoint, locks);
+  if (failure !== undefined) throw visitors.length === 0 ? failure : tooFew(endpoint, visitors.length, count, failure);
+  return sharesSessions;
 }
 
 class Visitor {

@@ -136,9 +136,7 @@ function removeSharedMemory(folder: string): void {
 const templates = new Map<string, Promise<string>>();
 
 function templateIn(runFolder: string, binaries: PostgresBinaries): Promise<string> {
-  let template = templates.get(runFolder);
-  if (template === undefined) templates.set(runFolder, (template = sharedTemplate(runFolder, binaries)));
-  return template;
+  return templates.getOrInsertComputed(runFolder, () => sharedTemplate(runFolder, binaries));
 }
 
 /** Runs that name the same folder in BENCH_POSTGRES_TEMPLATES share a template, which saves a second for each of them. */

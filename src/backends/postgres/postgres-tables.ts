@@ -166,8 +166,7 @@ function refusal(endpoint: NodeEndpoint, path: string, harmful: readonly Harmful
 
 /** Returns one sentence for each reason why statements of a file were skipped. */
 export function skippedText(path: string, skipped: readonly Skipped[]): readonly string[] {
-  return [...new Set(skipped.map(({ reason }) => reason))].map((reason) => {
-    const [first, ...more] = skipped.filter((one) => one.reason === reason) as [Skipped, ...Skipped[]];
+  return [...Map.groupBy(skipped, ({ reason }) => reason)].map(([reason, [first, ...more]]) => {
     const others = more.length === 0 ? '' : ` and ${more.length} more (up to line ${more.at(-1)!.line})`;
     return `${relative('', path)}:${first.line}: skipped "${startOf(first.text)}"${others}, because ${reason}`;
   });

@@ -41,9 +41,7 @@ export async function keysOfLock(name: string, server: Pick<Admin, 'call'>): Pro
 async function keysMatching(pattern: string, server: Pick<Admin, 'call'>): Promise<readonly string[]> {
   const keys = await callIfAllowed(server, 'KEYS', pattern);
   if (keys !== undefined) return keys as readonly string[];
-  const found: string[] = [];
-  for await (const batch of batches(pattern, server)) found.push(...batch);
-  return found;
+  return (await Array.fromAsync(batches(pattern, server))).flat();
 }
 
 export async function storesLock(name: string, token: string | null, admin: Admin): Promise<boolean> {

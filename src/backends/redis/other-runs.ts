@@ -84,7 +84,7 @@ export class OtherRuns {
       for (const key of await keysWith(sharedPrefix, admin, leftoverLimit)) {
         const run = prefixOfRun(key, sharedPrefix);
         if (run === null || running.some((other) => run.endsWith(other))) continue;
-        if (Number(await admin.call('PTTL', key)) === -1) leftovers.set(run, [...(leftovers.get(run) ?? []), key]);
+        if (Number(await admin.call('PTTL', key)) === -1) leftovers.getOrInsert(run, []).push(key);
       }
     }
     for (const [run, keys] of leftovers) {

@@ -234,9 +234,7 @@ export class ZkSession implements ZookeeperSession {
   }
 
   #watch(path: string, listener: () => void): void {
-    const watchers = this.#watches.get(path);
-    if (watchers === undefined) this.#watches.set(path, new Set([listener]));
-    else watchers.add(listener);
+    this.#watches.getOrInsert(path, new Set()).add(listener);
   }
 
   #lost(reason: string): void {

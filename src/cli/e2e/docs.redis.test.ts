@@ -23,7 +23,6 @@ import { bench, makeTempFolder, removeTempFolders } from '../testing.js';
 import { benchUntilHit } from '../../faults/missed.testing.js';
 import { allOptions, defaultOf } from '../../plan/command-options.js';
 import { commandHelp } from '../help.js';
-import { groupBy } from '../../reports/shared/text.js';
 
 afterAll(removeTempFolders);
 
@@ -96,7 +95,7 @@ describe('the documents', () => {
       const args = await parseArguments(words(command), Object.keys(prepare));
       // In this process, because starting the program for each command takes a minute in total.
       const step = await prepare[args._[0] ?? 'run'](args, () => {});
-      step.dispose();
+      step.temporary?.[Symbol.dispose]();
       expect(step.warnings ?? []).toEqual([]);
     },
   );
@@ -240,7 +239,7 @@ function optionsPage(): string {
       .join('\n'),
     'Write durations with a unit, such as 500us, 20ms, 10s or 2m. Each option ends with the commands that use it. ' +
       '_run_ is lockbench without a command. Some commands have other defaults, which `lockbench COMMAND --help` shows.',
-    ...groupBy(Object.entries(allOptions), ([, { group }]) => group).flatMap(([title, options]) => [
+    ...[...Map.groupBy(Object.entries(allOptions), ([, { group }]) => group)].flatMap(([title, options]) => [
       `## ${title}`,
       options.map(entry).join('\n'),
     ]),

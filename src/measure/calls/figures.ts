@@ -30,7 +30,7 @@ const sharedRatio = 1.05;
 
 function byName<T>(maps: readonly ReadonlyMap<string, T>[]): readonly (readonly [string, readonly T[]])[] {
   const all = new Map<string, T[]>();
-  for (const [name, one] of maps.flatMap((map) => [...map])) all.set(name, [...(all.get(name) ?? []), one]);
+  for (const [name, one] of maps.flatMap((map) => [...map])) all.getOrInsert(name, []).push(one);
   return [...all];
 }
 

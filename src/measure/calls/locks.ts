@@ -59,7 +59,7 @@ export class Locks {
   readonly #released = new Set<string>();
 
   constructor(kinds: readonly RedisLockKind[]) {
-    const escaped = (text: string): string => text.replace(/[$()+.?[\\\]^{|}]/g, '\\$&').replaceAll('*', '.+');
+    const escaped = (text: string): string => text.split('*').map(RegExp.escape).join('.+');
     // The longest pattern comes first, so that `account:bank` does not count as `account:*`.
     this.#kinds = kinds
       .map((kind) => ({ ...kind, names: new RegExp(`^${escaped(kind.pattern)}$`) }))

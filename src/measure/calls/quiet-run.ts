@@ -59,36 +59,34 @@ export function learnLocks(
   return withFallbacks(async (fallbacks) => {
     const servers = new CallServers(fallbacks, () => {});
     const appRunner = new AppRunner(plan, servers, signal);
-    try {
-      await servers.start(plan);
-      await appRunner.open(ids, { isLoadTest: true });
-      // Otherwise, a job that outlasts its TTL would leave no key for the release to delete.
-      if (servers.redis !== null) servers.redis.keepsKeys = true;
-      const kinds: RedisLockKind[] = [];
-      const locksOf = async (name: string, id: number, seed = 0): Promise<readonly RedisLockKind[]> => {
-        const testCase = { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null };
-        return locksIn((await appRunner.runTestCase(testCase, { order: [0], seed })).steps);
-      };
-      const lockless: string[] = [];
-      for (const name of appRunner.loaded.names) {
-        const first = await locksOf(name, ids[0]!);
-        const found = merged(first, ids.length > 1 ? await locksOf(name, ids[1]!) : first);
-        kinds.push(...found);
-        if (found.length === 0) lockless.push(name);
-      }
-      // A call can take its lock only by chance, or only for some ids.
-      const untilMs = nowMs() + (kinds.length === 0 ? longestSearchMs : longestSearchMs / 10);
-      const usesRedis = appRunner.stage.lines.some(({ gate }) => gate === servers.redis);
-      for (let turn = 0; usesRedis && turn < mostTurns && lockless.length > 0 && nowMs() < untilMs; turn += 1) {
-        const name = lockless.shift()!;
-        const found = await locksOf(name, ids[turn % ids.length]!, turn + 1);
-        kinds.push(...found);
-        if (found.length === 0) lockless.push(name);
-      }
-      return [...new Map(kinds.map((kind) => [JSON.stringify(kind), kind])).values()];
-    } finally {
-      await appRunner.stage.endApps();
-      await servers.close();
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(() => servers.close());
+    cleanUp.defer(() => appRunner.stage.endApps());
+    await servers.start(plan);
+    await appRunner.open(ids, { isLoadTest: true });
+    // Otherwise, a job that outlasts its TTL would leave no key for the release to delete.
+    if (servers.redis !== null) servers.redis.keepsKeys = true;
+    const kinds: RedisLockKind[] = [];
+    const locksOf = async (name: string, id: number, seed = 0): Promise<readonly RedisLockKind[]> => {
+      const testCase = { calls: [{ name, id }], isOneProcess: true, switches: [], fault: null };
+      return locksIn((await appRunner.runTestCase(testCase, { order: [0], seed })).steps);
+    };
+    const lockless: string[] = [];
+    for (const name of appRunner.loaded.names) {
+      const first = await locksOf(name, ids[0]!);
+      const found = merged(first, ids.length > 1 ? await locksOf(name, ids[1]!) : first);
+      kinds.push(...found);
+      if (found.length === 0) lockless.push(name);
     }
+    // A call can take its lock only by chance, or only for some ids.
+    const untilMs = nowMs() + (kinds.length === 0 ? longestSearchMs : longestSearchMs / 10);
+    const usesRedis = appRunner.stage.lines.some(({ gate }) => gate === servers.redis);
+    for (let turn = 0; usesRedis && turn < mostTurns && lockless.length > 0 && nowMs() < untilMs; turn += 1) {
+      const name = lockless.shift()!;
+      const found = await locksOf(name, ids[turn % ids.length]!, turn + 1);
+      kinds.push(...found);
+      if (found.length === 0) lockless.push(name);
+    }
+    return [...new Map(kinds.map((kind) => [JSON.stringify(kind), kind])).values()];
   });
 }

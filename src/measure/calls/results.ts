@@ -100,13 +100,12 @@ function valuesByField(calls: readonly SampledCall[]): ReadonlyMap<string, Field
   const all = new Map<string, FieldValues>();
   for (const { name, id, fields } of calls)
     for (const [path, text] of fields) {
-      const values = all.get(`${name} ${path}`) ?? {
+      const values = all.getOrInsertComputed(`${name} ${path}`, () => ({
         counts: new Map(),
         patterns: new Map(),
         total: 0,
         isAlwaysId: true,
-      };
-      all.set(`${name} ${path}`, values);
+      }));
       values.counts.set(text, (values.counts.get(text) ?? 0) + 1);
       values.patterns.set(patternOf(text), (values.patterns.get(patternOf(text)) ?? 0) + 1);
       values.total += 1;

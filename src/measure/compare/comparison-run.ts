@@ -183,38 +183,36 @@ export class ComparisonRun {
     const [baseline, candidate] = await placeLocks(plan, plan.strategies, servers);
     const clock = new RunClock(plan);
     let pairsLeft = (generations - into.length) * windows;
-    try {
-      for (let generation = into.length; generation < generations && !signal.aborted && !isOver(); generation += 1) {
-        const measured = await measureBoth({
-          ...parts,
-          clock,
-          locks: { baseline, candidate },
-          repeat: 1,
-          index: generation,
-          onPair: (pair) => {
-            this.#violations += pair.candidate.violations;
-            pairsLeft -= 1;
-            const { elapsedMs } = clock;
-            observer.tick({
-              label: `round ${generation + 1} of ${design.generations}`,
-              elapsedMs,
-              totalMs: elapsedMs + (designMs(design) * pairsLeft) / (generations * windows),
-              doneShare: 1 - pairsLeft / (generations * windows),
-              // With --against, the measurement ends as soon as its verdict is clear.
-              isRough: this.options.floors.isStrict === true,
-              grants: pair.candidate.locks,
-              rateHz: (pair.candidate.locks * 1000) / pair.candidate.windowMs,
-              p99Us: null,
-              violations: this.#violations,
-            });
-          },
-          isEnough: (pairs) => hasEnoughPairs(pairs, this.options.floors, this.#isOverdue()),
-          onClientOptions: (side, clientOptions) => void (this.clientOptions[side] = clientOptions),
-        });
-        if (measured.pairs.length > 0) into.push(measured);
-      }
-    } finally {
-      await Promise.all([baseline, candidate].map(({ serverLinks }) => serverLinks.close()));
+    await using cleanUp = new AsyncDisposableStack();
+    for (const { serverLinks } of [baseline, candidate]) cleanUp.defer(() => serverLinks.close());
+    for (let generation = into.length; generation < generations && !signal.aborted && !isOver(); generation += 1) {
+      const measured = await measureBoth({
+        ...parts,
+        clock,
+        locks: { baseline, candidate },
+        repeat: 1,
+        index: generation,
+        onPair: (pair) => {
+          this.#violations += pair.candidate.violations;
+          pairsLeft -= 1;
+          const { elapsedMs } = clock;
+          observer.tick({
+            label: `round ${generation + 1} of ${design.generations}`,
+            elapsedMs,
+            totalMs: elapsedMs + (designMs(design) * pairsLeft) / (generations * windows),
+            doneShare: 1 - pairsLeft / (generations * windows),
+            // With --against, the measurement ends as soon as its verdict is clear.
+            isRough: this.options.floors.isStrict === true,
+            grants: pair.candidate.locks,
+            rateHz: (pair.candidate.locks * 1000) / pair.candidate.windowMs,
+            p99Us: null,
+            violations: this.#violations,
+          });
+        },
+        isEnough: (pairs) => hasEnoughPairs(pairs, this.options.floors, this.#isOverdue()),
+        onClientOptions: (side, clientOptions) => void (this.clientOptions[side] = clientOptions),
+      });
+      if (measured.pairs.length > 0) into.push(measured);
     }
   }
 }

@@ -146,7 +146,7 @@ async function onServers(
   const isExternal = (options.external ?? plan.external)[plan.candidate.backend] !== undefined;
   if (options.checksBugs === true && hasBugCheck(plan) && !isExternal) await requireSimulation(plan.candidate, plan);
   const { servers: kind, image, persistence } = plan;
-  const hosts = new ServerHosts({
+  await using hosts = new ServerHosts({
     kind,
     image,
     persistence,
@@ -155,36 +155,30 @@ async function onServers(
     clients: { workers: 1, contenders: plan.contenders, strategies: sides.map((side) => plan[side]) },
     external: options.external ?? plan.external,
   });
-  let servers: ServersInUse | null = null;
+  const designs = sides.map((side) => plan[side]);
+  const found = await hosts.all(designs);
+  const external = found.length > 0 && found.every(({ kind: how }) => how === 'external');
+  observer.phase(external ? 'connecting to the servers' : 'starting the servers');
+  const servers = await provisionAll(hosts, designs);
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => servers.stop());
+  const clock = new ClockWatch();
+  const stopClock = every(clockPollMs, () => clock.look());
+  let failure: LockbenchError | null = null;
   try {
-    const found = await hosts.all(sides.map((side) => plan[side]));
-    const external = found.length > 0 && found.every(({ kind: how }) => how === 'external');
-    observer.phase(external ? 'connecting to the servers' : 'starting the servers');
-    servers = await provisionAll(
-      hosts,
-      sides.map((side) => plan[side]),
-    );
-    const clock = new ClockWatch();
-    const stopClock = every(clockPollMs, () => clock.look());
-    let failure: LockbenchError | null = null;
-    try {
-      await comparisonRun.run(servers);
-    } catch (error) {
-      if (!options.signal?.aborted) {
-        if (comparisonRun.generations.length === 0 || !(error instanceof LockbenchError)) throw error;
-        warn(`the comparison ended early: ${error.message}`);
-        failure = error;
-      }
-    } finally {
-      stopClock();
+    await comparisonRun.run(servers);
+  } catch (error) {
+    if (!options.signal?.aborted) {
+      if (comparisonRun.generations.length === 0 || !(error instanceof LockbenchError)) throw error;
+      warn(`the comparison ended early: ${error.message}`);
+      failure = error;
     }
-    const disturbed = await Promise.all(servers.all.map((one) => one.disturbances()));
-    const changes = [...clock.disturbances, ...disturbed.flatMap((one) => [...one.changes, ...(one.failovers ?? [])])];
-    return { servers, failure, disturbances: { changes, doubts: disturbed.flatMap(({ doubts }) => doubts) } };
   } finally {
-    await servers?.stop();
-    await hosts.close();
+    stopClock();
   }
+  const disturbed = await Promise.all(servers.all.map((one) => one.disturbances()));
+  const changes = [...clock.disturbances, ...disturbed.flatMap((one) => [...one.changes, ...(one.failovers ?? [])])];
+  return { servers, failure, disturbances: { changes, doubts: disturbed.flatMap(({ doubts }) => doubts) } };
 }
 
 /**

@@ -35,7 +35,7 @@ export interface ClockReading {
  * lines.
  */
 export function coordinatorEndpoint(text: string, env: NodeJS.ProcessEnv): NodeEndpoint {
-  const url = URL.canParse(text) ? new URL(text) : null;
+  const url = URL.parse(text);
   const isRedis = url !== null && ['redis:', 'rediss:'].includes(url.protocol) && url.hostname !== '';
   if (!isRedis || text.includes('@') || !['', '/'].includes(url.pathname + url.search))
     throw new LockbenchError(

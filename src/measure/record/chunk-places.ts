@@ -1,5 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { headerBytes, headerWords, readHeader, rowBytes, rowsPerChunk } from './chunks.js';
+import { openFile } from '../../base/open-file.js';
 
 export interface ChunkSource {
   readonly name: string;
@@ -32,8 +33,7 @@ export function findPlaces(sources: readonly ChunkSource[]): {
         if (header === null) break;
         at += headerBytes;
         const { worker, count, openNs } = header;
-        const places = workers.get(worker) ?? [];
-        workers.set(worker, places);
+        const places = workers.getOrInsert(worker, []);
         addPlaces(places, from, at, Math.min(count, Math.floor((size - at) / rowBytes)), openNs);
         at += count * rowBytes;
       }
@@ -65,15 +65,11 @@ function withBytes<T>(from: RowRange['from'], use: (size: number, header: (at: n
       return header;
     });
   }
-  const file = openSync(from, 'r');
-  try {
-    return use(fstatSync(file).size, (at) => {
-      readSync(file, bytes, 0, headerBytes, at);
-      return header;
-    });
-  } finally {
-    closeSync(file);
-  }
+  using file = openFile(from, 'r');
+  return use(fstatSync(file.fd).size, (at) => {
+    readSync(file.fd, bytes, 0, headerBytes, at);
+    return header;
+  });
 }
 
 export function readPlaces(places: readonly RowRange[], into: Uint32Array, at: number): number {

@@ -42,11 +42,9 @@ export function mergeErrorTables(tables: readonly ErrorTable[]): ErrorTable {
   return { kinds, otherCount: tables.reduce((sum, table) => sum + table.otherCount, otherCount) };
 }
 
-export const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-
 /** Returns a function that removes passwords, tokens, and the names of the locks under `keyPrefix` from a message. */
 export function redactor(keyPrefix: string): (message: string) => string {
-  const key = new RegExp(`${escapeRegExp(keyPrefix)}\\d*`, 'g');
+  const key = new RegExp(`${RegExp.escape(keyPrefix)}\\d*`, 'g');
   let environment: NodeJS.ProcessEnv | undefined;
   return (message) => {
     // Reading a copy is many times faster than reading `process.env`.

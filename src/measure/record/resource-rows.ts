@@ -2,10 +2,11 @@
  * The file format for recorded reads and writes of the data that the lock protects. results/README.md describes the
  * layout.
  */
-import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
+import { existsSync, fstatSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResourceRows } from '../../contract/index.js';
 import { sum } from '../../base/sum.js';
+import { openFile } from '../../base/open-file.js';
 
 const rowWords = 12;
 const rowBytes = rowWords * 4;
@@ -77,19 +78,15 @@ export interface ResourceRecord {
 export function readResource(folder: string): ResourceRecord | null {
   const path = resourceLogFile(folder);
   if (!existsSync(path)) return null;
-  const file = openSync(path, 'r');
-  try {
-    const { chunks, cut } = findChunks(file, fstatSync(file).size);
-    const columns = emptyColumns(sum(chunks, ({ count }) => count));
-    let row = 0;
-    for (const { at, count } of chunks) {
-      fill(columns, row, readWords(file, at, count * rowWords), count);
-      row += count;
-    }
-    return { rows: columns, cut };
-  } finally {
-    closeSync(file);
+  using file = openFile(path, 'r');
+  const { chunks, cut } = findChunks(file.fd, fstatSync(file.fd).size);
+  const columns = emptyColumns(sum(chunks, ({ count }) => count));
+  let row = 0;
+  for (const { at, count } of chunks) {
+    fill(columns, row, readWords(file.fd, at, count * rowWords), count);
+    row += count;
   }
+  return { rows: columns, cut };
 }
 
 interface Place {

@@ -58,11 +58,9 @@ export async function testAdapters(plan: Plan, options: BenchmarkOptions): Promi
   const run = await openRun(plan, options);
   const { context, hosts } = run;
   const strategies = plan.strategies.filter(({ env }) => env !== undefined);
-  try {
-    const group = await startServers(run, { strategies, repeat: 1 });
-    return group === null ? new Map() : await testLocks(run, group, new Map()).finally(() => group.stop());
-  } finally {
-    await hosts.close();
-    context.store.discard();
-  }
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => context.store.discard());
+  cleanUp.use(hosts);
+  const group = await startServers(run, { strategies, repeat: 1 });
+  return group === null ? new Map() : await testLocks(run, group, new Map()).finally(() => group.stop());
 }

@@ -66,13 +66,6 @@ export class Overtaking {
   }
 }
 
-/** Groups the rounds that the same workers ran. Only within such a group does an index mean the same client. */
-function bySetOfWorkers(rounds: readonly Round[]): readonly (readonly Round[])[] {
-  const sets = new Map<number, Round[]>();
-  for (const round of rounds) sets.set(round.workerSet, [...(sets.get(round.workerSet) ?? []), round]);
-  return [...sets.values()];
-}
-
 const overtakenIn = (rounds: readonly Round[]): readonly number[] => [
   ...new Set(rounds.flatMap(({ overtakenClients }) => overtakenClients)),
 ];
@@ -119,7 +112,8 @@ function jainOf(rounds: readonly Round[], isOpenLoop: boolean): number | null {
 
 export function fairnessOf(plan: Pick<Plan, 'rateHz'>, rounds: readonly Round[]): RunResult['fairness'] {
   const jain = jainOf(rounds, plan.rateHz !== null);
-  const sets = bySetOfWorkers(rounds);
+  // An index means the same client only in the rounds that the same workers ran.
+  const sets = [...Map.groupBy(rounds, ({ workerSet }) => workerSet).values()];
   const mostIn = (clientsOf: (set: readonly Round[]) => readonly number[]): number =>
     Math.max(0, ...sets.map((set) => clientsOf(set).length));
   const starved = Math.max(0, ...sets.map(starvedIn));

@@ -36,9 +36,8 @@ export class LosingStreaks {
       const [startNs, endNs] = [Math.max(sinceNs, fromNs), Math.min(untilNs, toNs)];
       if (endNs <= startNs) continue;
       const streak = { ms: (endNs - startNs) / 1e6, acquires: 0, handoffs: 0 };
-      const counts = this.#countsOf.get(key) ?? { acquires: 0, handoffs: 0, holder: -1 };
-      this.#countsOf.set(key, counts);
-      this.#streaksOf.set(client, [...(this.#streaksOf.get(client) ?? []), streak]);
+      const counts = this.#countsOf.getOrInsert(key, { acquires: 0, handoffs: 0, holder: -1 });
+      this.#streaksOf.getOrInsert(client, []).push(streak);
       this.#edges.push({ atNs: startNs, sign: -1, streak, counts }, { atNs: endNs, sign: 1, streak, counts });
     }
     this.#edges.sort((a, b) => b.atNs - a.atNs);

@@ -88,8 +88,7 @@ export class RunRecords implements Rounds {
     const { strategy, signal, workerSet } = round.spec;
     const summary = summariseRound(round);
     if (signal.aborted && (summary.result.locks === 0 || summary.result.windowMs < leastUncontendedMs)) return;
-    const results = this.free.get(strategy.label) ?? new UncontendedResults();
-    this.free.set(strategy.label, results);
+    const results = this.free.getOrInsertComputed(strategy.label, () => new UncontendedResults());
     results.add(workerSet, summary, round.incidents);
     results.errorTables.push(round.errorTable);
   }

@@ -45,11 +45,9 @@ export async function runRound(spec: RoundSpec): Promise<MeasuredRound> {
   if (historyFolder === null || (!isUsed && plan.machines === undefined)) return roundWith(spec, null);
   const note = (text: string): void => observer.note(`${strategy.label}: ${text}`);
   const resource = await startResource(isUsed ? historyFolder : null, plan.fencing, note, machines?.localAddress);
-  try {
-    return await roundWith(spec, resource);
-  } finally {
-    await resource.stop();
-  }
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => resource.stop().then(() => {}));
+  return await roundWith(spec, resource);
 }
 
 const hasFailover = ({ strategy, plan }: RoundSpec): boolean =>

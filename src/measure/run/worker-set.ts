@@ -86,11 +86,9 @@ export async function* workerSetsOf(
 ): AsyncGenerator<WorkerSet> {
   for (let index = 0; index < context.plan.generations && !context.signal.aborted; index += 1) {
     const set = startWorkerSet({ ...context, locks, clock, repeat, index }, index === 0 ? firstWorkers : undefined);
-    try {
-      yield set;
-      await endWorkerSet(set);
-    } finally {
-      await killWorkerSet(set);
-    }
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.adopt(set, killWorkerSet);
+    yield set;
+    await endWorkerSet(set);
   }
 }

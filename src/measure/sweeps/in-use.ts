@@ -15,9 +15,7 @@ export function isInUse(folder: string): boolean {
 export async function whileInUse<T>(folder: string, work: () => Promise<T>): Promise<T> {
   const killed = marksIn(folder).map((name) => join(folder, name));
   const own = mkdtempSync(join(folder, `${prefix}${processTag()}-`));
-  try {
-    return await work();
-  } finally {
-    for (const mark of [own, ...killed]) rmSync(mark, { recursive: true, force: true });
-  }
+  using cleanUp = new DisposableStack();
+  for (const mark of [own, ...killed]) cleanUp.defer(() => rmSync(mark, { recursive: true, force: true }));
+  return await work();
 }

@@ -44,8 +44,7 @@ export const turnsFor = (plans: readonly Plan[]): number =>
 /** Opens when every member has arrived. */
 class Barrier {
   readonly #missing: Set<number>;
-  #open = (): void => {};
-  readonly #opened = new Promise<void>((resolve) => (this.#open = resolve));
+  readonly #opened = Promise.withResolvers<void>();
 
   constructor(members: Iterable<number>) {
     this.#missing = new Set(members);
@@ -53,8 +52,8 @@ class Barrier {
 
   arrive(member: number): Promise<void> {
     this.#missing.delete(member);
-    if (this.#missing.size === 0) this.#open();
-    return this.#opened;
+    if (this.#missing.size === 0) this.#opened.resolve();
+    return this.#opened.promise;
   }
 }
 

@@ -3,7 +3,6 @@
  * its longest times without a grant. All other events are dropped without being decoded.
  */
 import { shortestOutageMs } from '../../rules/outages.js';
-import { escapeRegExp } from '../record/error-kinds.js';
 import { textOf } from './error-log.js';
 import { commandText, replyText } from '../../backends/shared/exchange-text.js';
 import type { Exchange } from '../../backends/shared/exchanges.js';
@@ -93,7 +92,7 @@ export class TrafficLog {
   }
 
   list(keyPrefix: string, redact: (text: string) => string): readonly TrafficEvent[] {
-    const lockName = new RegExp(`${escapeRegExp(keyPrefix)}(\\d+)`);
+    const lockName = new RegExp(`${RegExp.escape(keyPrefix)}(\\d+)`);
     const all = new Set([...this.#kept, ...this.#gaps.flatMap(({ events }) => events)]);
     return [...all].flatMap((event): TrafficEvent | [] => {
       const { startNs, endNs } = event;

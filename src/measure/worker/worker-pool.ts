@@ -147,17 +147,16 @@ export class WorkerPool {
   }
 
   #start(task: WorkerTask, startedWorker: StartedWorker): RunningWorker {
-    let onReady!: (options: Readonly<Record<string, unknown>>) => void;
-    let onFailed!: (error: Error) => void;
-    let onDone!: (report: WorkerReport | string) => void;
+    const ready = Promise.withResolvers<Readonly<Record<string, unknown>>>();
+    const done = Promise.withResolvers<WorkerReport | string>();
     const finish = (report: WorkerReport | string): void => {
       running.finished = true;
-      onDone(report);
+      done.resolve(report);
       for (const listener of this.#listeners) listener(task.index, null);
     };
     const lose = (reason: string): void => {
       if (running.finished) return;
-      onFailed(new LockbenchError('WORKER_LOST', `worker ${task.index} failed: ${reason}`));
+      ready.reject(new LockbenchError('WORKER_LOST', `worker ${task.index} failed: ${reason}`));
       finish(reason);
       // Errors during startup and errors of an invalid strategy are thrown elsewhere, so they are not reported here.
       if (this.#isReady && this.#refusal?.code !== 'BAD_PLUGIN')
@@ -168,7 +167,7 @@ export class WorkerPool {
       for (const listener of this.#listeners) listener(task.index, message);
       switch (message.kind) {
         case 'ready':
-          onReady(message.clientOptions);
+          ready.resolve(message.clientOptions);
           return;
         case 'done':
           finish(message.report);
@@ -183,7 +182,7 @@ export class WorkerPool {
           );
           return;
         case 'failed':
-          onFailed(fromErrorData(message.error));
+          ready.reject(fromErrorData(message.error));
           if (endsWholeRun(message.error, task)) this.#refusal ??= fromErrorData(message.error);
           lose(hideSecrets(message.error.message));
       }
@@ -191,8 +190,8 @@ export class WorkerPool {
     const running: RunningWorker = {
       task,
       member: startedWorker.assignTask(task, { onMessage, onEnd: lose }),
-      ready: new Promise((resolve, reject) => ([onReady, onFailed] = [resolve, reject])),
-      done: new Promise((resolve) => (onDone = resolve)),
+      ready: ready.promise,
+      done: done.promise,
       finished: false,
       stalledUntilMs: 0,
       takenOver: [],

@@ -73,8 +73,7 @@ export function removeCheckouts(): void {
  */
 export async function checkOut(folder: string, revision: string, options: CheckoutOptions = {}): Promise<Checkout> {
   const key = JSON.stringify([folder, revision, options]);
-  if (!checkouts.has(key)) checkouts.set(key, copy(folder, revision, options));
-  const checkout = await checkouts.get(key)!;
+  const checkout = await checkouts.getOrInsertComputed(key, () => copy(folder, revision, options));
   checkouts.set(JSON.stringify([folder, checkout.commit, {}]), Promise.resolve(checkout));
   return checkout;
 }

@@ -15,7 +15,6 @@ import { noted, type Summary } from '../shared/first-screen.js';
 import { growthText, shownGrowths } from '../shared/growth.js';
 import { codeHint } from '../shared/lock-findings.js';
 import type { Note } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { cleanGrants, detectionPowerOf, hasFaults, namesOf, sentencesOf, shortNamesOf } from './run-facts.js';
 import { loadAnswer, rampDetails } from './diagnosis.js';
 import { measuredText } from './facts.js';
@@ -253,7 +252,7 @@ export function controlNotes(runs: readonly RunResult[]): readonly Note[] {
   const locks = runs.filter(
     (run) => !runsWithoutLock(run) && !assess(run).hasTwoHolders && assess(run).whyUntested !== 'not-checked',
   );
-  const reasons = groupBy(locks, (run) => untestedTexts(run)[assess(run).whyUntested ?? 'not-checked'] ?? '');
+  const reasons = [...Map.groupBy(locks, (run) => untestedTexts(run)[assess(run).whyUntested ?? 'not-checked'] ?? '')];
   const texts = reasons.flatMap(([reason, of]) => {
     const scope = of.length === locks.length ? '' : ` for ${shortNamesOf(of)}`;
     return reason === '' ? [] : `Mutual exclusion is inconclusive${scope}: ${reason}.`;

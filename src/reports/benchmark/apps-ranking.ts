@@ -5,7 +5,6 @@ import type { Comparison, Result, RunResult } from '../../contract/index.js';
 import { comparableRuns, unrankedApps, type WhyUnranked } from '../../measure/metrics/ranked-apps.js';
 import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import type { Table } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { raceCell } from './apps-table.js';
 import { isApart, ratioCell, unconfirmedRemark } from './ratios.js';
 import { hasFaults, namesOf, throughputOf } from './run-facts.js';
@@ -78,7 +77,7 @@ function unrankedText(runs: readonly RunResult[]): readonly string[] {
   const unranked = [...unrankedApps(runs)];
   const tails = isRankedByTail(runs) && !runs.some(isRamp) ? unrankedTexts(comparableRuns(runs)) : [];
   return [
-    ...groupBy(unranked, ([, why]) => why).map(([why, of]) => {
+    ...[...Map.groupBy(unranked, ([, why]) => why)].map(([why, of]) => {
       const names = namesOf(of.map(([run]) => run));
       const reason = unrankedReasons[why as keyof typeof unrankedReasons];
       return `${names} ${plural(of.length, 'is', 'are')} not ranked, because ${reason}.`;

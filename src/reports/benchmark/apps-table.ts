@@ -4,7 +4,6 @@ import { countOf, inWords } from '../../base/words.js';
 import type { AppServer, LockFinding, RunResult, Trouble } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { faultTextsOf, groupsByHeading, type Heading } from './loads.js';
 import { metricCell } from './main-table.js';
 import { outageColumns } from './outages.js';
@@ -147,7 +146,7 @@ export function sameResultsText(runs: readonly RunResult[]): string | null {
 
 /** Returns the table of results, in which files with the same results share their rows. */
 export function resultsTables(runs: readonly RunResult[]): readonly Table[] {
-  const rows = groupBy(runs, (run) => resultTexts(run).join()).flatMap(([, of]) =>
+  const rows = [...Map.groupBy(runs, (run) => resultTexts(run).join())].flatMap(([, of]) =>
     resultTexts(of[0]).map(([label, text]) => ({ heading: namesOf(of), label, text })),
   );
   if (rows.length === 0 || sameResultsText(runs) !== null) return [];

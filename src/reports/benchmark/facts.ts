@@ -20,7 +20,6 @@ import {
 import { isInvalid, isViolation, isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { failedShare, sharesText } from '../../measure/metrics/failed.js';
 import type { Fact } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { libraryOf, roundsWord } from './run-facts.js';
 import { headingText, shortLoadHeading } from './loads.js';
 import { assess } from '../../measure/metrics/assessment.js';
@@ -72,10 +71,8 @@ function otherTtls(runs: readonly RunResult[]): readonly string[] {
     ['the late-release phase', ({ lateHolders }: RunResult) => lateHolders?.ttlMs ?? undefined],
   ] as const;
   return parts.flatMap(([part, ttlOf]) => {
-    const groups = groupBy(
-      runs.filter((run) => ttlOf(run) !== undefined),
-      (run) => formatSettingMs(ttlOf(run)!),
-    );
+    const leased = runs.filter((run) => ttlOf(run) !== undefined);
+    const groups = [...Map.groupBy(leased, (run) => formatSettingMs(ttlOf(run)!))];
     const texts = groups.map(([ttl, of]) =>
       groups.length === 1 ? ttl : `${ttl} (${of.map(({ strategy }) => strategy).join(', ')})`,
     );
@@ -219,7 +216,8 @@ export function thresholdFacts({ runs }: Result): readonly Fact[] {
       text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${loadOfThreshold(threshold, run, run.freeKey ? ' (contended)' : '')}: ${thresholdText(threshold, run)}`,
     })),
   );
-  return groupBy(facts, ({ text }) => text).map(([text, of]) => ({ text, labels: of.flatMap(({ labels }) => labels) }));
+  const byText = Map.groupBy(facts, ({ text }) => text);
+  return [...byText].map(([text, of]) => ({ text, labels: of.flatMap(({ labels }) => labels) }));
 }
 
 /** Returns the measured value of a threshold, such as `631us` or `at least 2.00s`. */
@@ -265,7 +263,7 @@ function failedHint({ metric, unit }: ThresholdResult, run: RunResult): string {
 }
 
 function sharedFacts(runs: readonly RunResult[], textOf: (run: RunResult) => string): readonly Fact[] {
-  return groupBy(runs, textOf).map(([text, of]) => ({ labels: of.map(({ strategy }) => strategy), text }));
+  return [...Map.groupBy(runs, textOf)].map(([text, of]) => ({ labels: of.map(({ strategy }) => strategy), text }));
 }
 
 /**

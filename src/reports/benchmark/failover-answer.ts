@@ -15,7 +15,6 @@ import type { FailoverKind, FailoverResult } from '../../contract/failover.js';
 import type { Result } from '../../contract/index.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
 import { noted, type Summary } from '../shared/first-screen.js';
-import { groupBy } from '../shared/text.js';
 import { failureAnswer, partialAnswer, tableNotes, thresholdAnswer } from './answer.js';
 import { wasHit } from './run-facts.js';
 import { failoverTitles, isOneLock, type RunInFailover } from './failover-table.js';
@@ -32,7 +31,7 @@ const events: Readonly<Record<FailoverKind, string>> = {
   planned: 'a planned switchover',
 };
 
-const byLock = (runs: Runs) => groupBy(runs, ({ failover }) => failover.lock);
+const byLock = (runs: Runs) => [...Map.groupBy(runs, ({ failover }) => failover.lock)];
 const having = (recovery: FailoverResult['recovery'], runs: Runs): Runs =>
   runs.filter(({ failover }) => failover.recovery === recovery);
 const hasTwoHolders = (run: RunInFailover): boolean => assess(run).failures.some(isExclusion);

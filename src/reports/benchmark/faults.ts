@@ -17,9 +17,7 @@ type Repeated = readonly [FaultRecord, ...FaultRecord[]];
 
 /** Groups the records of injected faults: one list per `--fault`, with one record per repetition of the run. */
 function repeatedFaults({ faults }: RunResult): readonly Repeated[] {
-  const rounds = new Map<number, FaultRecord[]>();
-  for (const fault of faults) rounds.set(fault.round, [...(rounds.get(fault.round) ?? []), fault]);
-  const [first = [], ...others] = rounds.values();
+  const [first = [], ...others] = Map.groupBy(faults, ({ round }) => round).values();
   return first.map((fault, at) => [fault, ...others.flatMap((round) => round.at(at) ?? [])]);
 }
 

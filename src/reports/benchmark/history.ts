@@ -22,7 +22,6 @@ import {
 import { leastRuns } from '../../measure/compare/lasting-change.js';
 import { envOptionsText } from '../../rules/env-values.js';
 import type { Trend } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { throughputOf } from './run-facts.js';
 import { runTags, shortCommit } from './run-names.js';
 import { countText } from './further-tables.js';
@@ -50,7 +49,7 @@ export function shownCounts(counts: readonly CountChange[]): readonly CountChang
 function seriesOf(results: readonly Result[]): readonly (readonly [label: string, points: readonly Point[]])[] {
   const byDate = results.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt));
   const points = byDate.flatMap((result) => result.runs.map((run) => ({ result, run })));
-  return groupBy(points, ({ run }) => run.strategy).filter(([, { length }]) => length > 1);
+  return [...Map.groupBy(points, ({ run }) => run.strategy)].filter(([, { length }]) => length > 1);
 }
 
 function runName({ result: { environment, startedAt } }: Point): string {

@@ -4,7 +4,6 @@ import { countOf } from '../../base/words.js';
 import type { RunResult } from '../../contract/index.js';
 import { holdOption } from '../../rules/hold.js';
 import { contendersInZones, zonesThinkMs } from '../../rules/zones.js';
-import { groupBy } from '../shared/text.js';
 import { formatRetry, hasOnlyOwnRetries } from '../../rules/retry-name.js';
 import { ownLeaseText } from '../../rules/lease-text.js';
 import { optionTextOf } from '../../measure/record/fault-texts.js';
@@ -103,7 +102,7 @@ function retriesText(run: RunResult): string | null {
 export function retryHeading(runs: readonly RunResult[]): string {
   const locks = runs.filter(({ topology }) => topology.kind !== 'none');
   const retrying = locks.filter((run) => retriesText(run) !== null);
-  return groupBy(retrying, (run) => retriesText(run) ?? '')
+  return [...Map.groupBy(retrying, (run) => retriesText(run) ?? '')]
     .map(([text, of]) => {
       if (of.length === locks.length) return `, ${text}`;
       const unnamed = of.filter(({ strategy, retry }) => !strategy.includes(formatRetry(retry)));
@@ -135,5 +134,5 @@ export function groupsByHeading(
   isSweep: boolean,
 ): readonly (readonly [heading: string, runs: readonly RunResult[]])[] {
   if (isSweep) return [[headingText(sharedHeading(runs.map(headingOf))), runs]];
-  return groupBy(runs, (run) => headingText(headingOf(run)));
+  return [...Map.groupBy(runs, (run) => headingText(headingOf(run)))];
 }

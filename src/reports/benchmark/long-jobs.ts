@@ -5,7 +5,6 @@ import type { RunResult } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { keyLimitHz } from '../../measure/metrics/capacity.js';
 import { hottestShare } from '../../rules/keys.js';
-import { groupBy } from '../shared/text.js';
 import { shortNamesOf } from './run-facts.js';
 import {
   areNotableJobs,
@@ -27,7 +26,7 @@ function outlastedEnding(run: RunResult): string {
 }
 
 export function outlastedAnswer(all: readonly RunResult[]): readonly string[] {
-  return groupBy(all.filter(outlastsLease), outlastedEnding).map(([ending, runs]) => {
+  return [...Map.groupBy(all.filter(outlastsLease), outlastedEnding)].map(([ending, runs]) => {
     const text = sentenceOf(
       runs.map((run) => ({ code: 'lease-outlasted', lock: run.strategy, values: { share: outlastedShare(run) } })),
     );

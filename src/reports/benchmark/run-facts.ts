@@ -5,7 +5,6 @@ import { metricNamed, valueOf } from '../../measure/metrics/metrics.js';
 import { rateReached } from '../../measure/metrics/run-validity.js';
 import { formatCount } from '../../base/units.js';
 import type { EvidenceItem, Finding, Level } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { assess, exitCodeOf } from '../../measure/metrics/assessment.js';
 import { subjectOf } from '../../rules/subject.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
@@ -32,7 +31,8 @@ export function shortNamesOf(runs: readonly RunResult[]): string {
 /** Returns a sentence for each different text, which begins with the names of the locks that have this text. */
 export function sentencesOf(runs: readonly RunResult[], textsOf: (run: RunResult) => readonly string[]): string[] {
   const all = runs.flatMap((run) => textsOf(run).map((text) => ({ run, text })));
-  return groupBy(all, ({ text }) => text).map(([text, of]) => `${namesOf(of.map(({ run }) => run))}: ${text}.`);
+  const byText = Map.groupBy(all, ({ text }) => text);
+  return [...byText].map(([text, of]) => `${namesOf(of.map(({ run }) => run))}: ${text}.`);
 }
 
 /** Returns the damage to the test data, such as lost updates, or null. Duplicate work does not count as damage. */

@@ -9,7 +9,6 @@ import { diagnosticOf } from '../shared/diagnostic.js';
 import { sentence } from '../shared/evidence.js';
 import { explainsTtl, graveNotes, untestedParts, warningsOf } from '../shared/lock-findings.js';
 import type { Block } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 
 /** The check that holds the result of the simulation. */
 export const simulationCheck = 'real-jobs';
@@ -20,12 +19,12 @@ export const simulationCheck = 'real-jobs';
  */
 export function simulatedLocks(runs: readonly RunResult[], isSweep = false): readonly RunResult[] {
   if (!isSweep)
-    return groupBy(runs, (run) => run.failover?.lock ?? run.strategy).map(([strategy, [run]]) => ({
+    return [...Map.groupBy(runs, (run) => run.failover?.lock ?? run.strategy)].map(([strategy, [run]]) => ({
       ...run,
       strategy,
     }));
-  return groupBy(runs, ({ design }) => design).flatMap(([design, ofLock]) => {
-    const groups = groupBy(ofLock, describeServers);
+  return [...Map.groupBy(runs, ({ design }) => design)].flatMap(([design, ofLock]) => {
+    const groups = [...Map.groupBy(ofLock, describeServers)];
     return groups.map(([servers, alike]) => {
       // A resumed sweep has simulated more than once.
       const run = alike.find((one) => bugsOf(one).length > 0) ?? alike[0];

@@ -7,7 +7,6 @@ import { ceilingOf } from '../../measure/metrics/capacity.js';
 import { rankedTails, whyTailUnranked } from '../../measure/metrics/tail.js';
 import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import { sourceTexts } from '../../rules/lock-sources.js';
-import { groupBy } from '../shared/text.js';
 import { comparedIn, type Compared } from './compared.js';
 import { ceilingWords } from './diagnosis.js';
 import { nameWithFlaw } from './flaws.js';
@@ -184,7 +183,7 @@ function sharedCoresTexts({ runs, environment: { cores, servers } }: Result): re
 
 /** Says which runs have no p99 that can be compared, as in "not compared: setnx (requests failed)". */
 export function unrankedTexts(runs: readonly RunResult[], names = namesOf): readonly string[] {
-  const reasons = groupBy(runs, (run) => whyTailUnranked(run) ?? '').filter(([why]) => why !== '');
+  const reasons = [...Map.groupBy(runs, (run) => whyTailUnranked(run) ?? '')].filter(([why]) => why !== '');
   return reasons.length === 0
     ? []
     : [`not compared: ${reasons.map(([why, of]) => `${names(of)} (${why})`).join(', ')}`];

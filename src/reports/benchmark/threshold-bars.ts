@@ -4,7 +4,6 @@ import type { RunResult, ThresholdResult } from '../../contract/index.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 import { isUndecided } from '../../measure/metrics/status.js';
 import { highestOf, numberCell, type BarColumn, type Cell, type Page } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { atLeast } from './waits.js';
 
 /** More columns would leave no room for the bars. The list of thresholds has the others. */
@@ -32,7 +31,7 @@ export function thresholdCell({ run, closeCalls = [] }: ThresholdRow, text: stri
 
 export function thresholdColumns(rows: readonly ThresholdRow[]): readonly BarColumn[] {
   const all = rows.flatMap(({ run }) => run.thresholds);
-  return groupBy(all, ({ text }) => text).map(([title, [{ limit, unit }]]) => {
+  return [...Map.groupBy(all, ({ text }) => text)].map(([title, [{ limit, unit }]]) => {
     const cells = rows.map((row) => thresholdCell(row, title));
     const line = numberCell(limit, (value) => formatFigure(value, unit));
     return { title, cells, limit: line, full: highestOf([line, ...cells]) };

@@ -5,7 +5,6 @@ import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion, isInvalid } from '../../verify/checks/shared/run-checks.js';
 import { evidenceItemsOf, highestRate, reasonOf, sentence } from '../shared/evidence.js';
 import type { Finding } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { cleanGrants, createFinding, detectionPowerOf } from './run-facts.js';
 import { assess, hasFailed, isSafetyInconclusive } from '../../measure/metrics/assessment.js';
 
@@ -104,13 +103,13 @@ export function undecidedFindings({ runs }: Result): Finding[] {
   const reasons = runs.flatMap((run) => {
     const known = assess(run).whyInvalid.map(sentence);
     const open = run.verdicts.filter((one) => one.verdict === 'undecided' && !known.includes(reasonOf(one)));
-    return groupBy(open, reasonOf).map(([reason, verdicts]) => {
+    return [...Map.groupBy(open, reasonOf)].map(([reason, verdicts]) => {
       const checks = inWords(verdicts.map(({ check }) => check));
       const text = `the ${checks} ${plural(verdicts.length, 'check is', 'checks are')} inconclusive: ${reason}`;
       return createFinding(verdicts.some(isExclusion) ? 'warning' : 'note', run, text);
     });
   });
-  return groupBy(reasons, ({ text }) => text).map(([, of]) => ({
+  return [...Map.groupBy(reasons, ({ text }) => text)].map(([, of]) => ({
     ...of[0],
     labels: of.flatMap(({ labels }) => labels),
   }));

@@ -11,7 +11,6 @@ import { isExclusion, isViolation } from '../../verify/checks/shared/run-checks.
 import type { Diagnostic, EvidencePart, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { evidenceItemsOf } from '../shared/evidence.js';
 import type { Block } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { lateViolationsOf, namesOf, shownFaults, trialsText } from './run-facts.js';
 import { checkText, countOfIncident, extentText, failureText, summaryOfIncident } from './failed-checks.js';
 import { faultsBefore } from './faults.js';
@@ -29,7 +28,7 @@ const mostEvidence = 12;
 function lockNamesOf(runs: readonly RunResult[]): string {
   if (namesOf(runs).length <= longestNames) return namesOf(runs);
   return inWords(
-    groupBy(runs, ({ design }) => design).map(([design, of]) =>
+    [...Map.groupBy(runs, ({ design }) => design)].map(([design, of]) =>
       of.length === 1 ? of[0].strategy : `${design} (${of.length} runs)`,
     ),
   );
@@ -51,7 +50,7 @@ function extentOf(incident: Incident): string {
 
 /** Returns one sentence for each kind of violation, such as "single: two clients held the lock at the same time". */
 export function violationAnswer(runs: readonly RunResult[]): readonly string[] {
-  return groupBy(runs.flatMap(violationsOf), summaryOfIncident).map(([summary, incidents]) => {
+  return [...Map.groupBy(runs.flatMap(violationsOf), summaryOfIncident)].map(([summary, incidents]) => {
     const [first] = incidents;
     const subject = lockNamesOf(incidents.map(({ run }) => run));
     if (incidents.length > 1 || subjectOf(first.run).hasOwnCheck) return `${subject}: ${summary}.`;
@@ -77,7 +76,7 @@ function faultTexts({ run, main }: Incident): readonly string[] {
 
 /** Returns one text for each workload, because each has its own kind of damage. */
 function damageTexts(incidents: readonly Incident[]): readonly string[] {
-  return groupBy(incidents, ({ run }) => run.workload).flatMap(([, of]) => {
+  return [...Map.groupBy(incidents, ({ run }) => run.workload)].flatMap(([, of]) => {
     const damages = of.flatMap((incident) => damageIn(incident) ?? []).sort((a, b) => b.count - a.count);
     if (damages.length === 0) return [];
     const text = `${rangeText(damages.map(({ count }) => count))} ${damages[0].words}`;
@@ -93,7 +92,7 @@ function alsoTexts(incidents: readonly Incident[]): readonly string[] {
       .filter(({ check }) => check !== 'lost-updates' || damageIn(incident) === null)
       .map((verdict) => ({ text: checkText(incident.run, verdict), check: verdict.check })),
   );
-  return groupBy(failures, ({ text }) => text).map(([text, of]) => {
+  return [...Map.groupBy(failures, ({ text }) => text)].map(([text, of]) => {
     const share = of.length < incidents.length ? `, in ${of.length} of ${incidents.length} runs` : '';
     return `${text}${share} [${of[0].check}]`;
   });
@@ -165,7 +164,7 @@ export function withViolations(runs: readonly RunResult[], tables: readonly Bloc
   const locks = runs.filter((run) => !subjectOf(run).hasOwnCheck);
   // The strategy `none` comes last, because it has no lock and is expected to fail.
   const ordered = [...locks.filter((run) => !runsWithoutLock(run)), ...locks.filter(runsWithoutLock)];
-  const diagnostics = groupBy(ordered.flatMap(incidentsOf), identityOf).map(([, of]) => diagnosticOf(of));
+  const diagnostics = [...Map.groupBy(ordered.flatMap(incidentsOf), identityOf)].map(([, of]) => diagnosticOf(of));
   return [
     ...diagnostics.filter(({ level }) => level === 'violation'),
     ...tables,

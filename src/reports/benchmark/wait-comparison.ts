@@ -15,7 +15,6 @@ import { formatRetry } from '../../rules/retry-name.js';
 import { subjectOf } from '../../rules/subject.js';
 import { leastWaitingJobMs } from '../../rules/waiting-load.js';
 import { highestOf, type Cell, type Page } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { nameWithFlaw } from './flaws.js';
 import { usesRetryPolicy } from './loads.js';
 import { metricCell } from './main-table.js';
@@ -69,7 +68,7 @@ export function waitBarsOf(runs: readonly RunResult[]): Pick<Page, 'waitBars'> {
   const [means, worst, failed] = ['wait.mean', 'wait.max', 'failed'].map(cellsOf);
   const hints = [`Shorter is better. The waits include the requests that ${verb}.`];
   if ([...means, ...worst].some(({ isLowerBound }) => isLowerBound)) hints.push('≥ marks a lower bound.');
-  for (const [why, of] of groupBy(locks, (run) => whyLeftOut(run) ?? ''))
+  for (const [why, of] of Map.groupBy(locks, (run) => whyLeftOut(run) ?? ''))
     if (why !== '') hints.push(`No bars for ${namesOf(of)}: ${why}.`);
   // Both waits have one scale, which shows how far the worst is above the mean.
   const columns = [

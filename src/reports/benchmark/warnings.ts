@@ -3,7 +3,6 @@ import type { Result, Warning, WarningCode } from '../../contract/index.js';
 import { assessResult } from '../../measure/metrics/status.js';
 import { groupedByCode, sentenceOf, wordings } from '../../measure/metrics/warnings/sentences.js';
 import type { Finding } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { createFinding } from './run-facts.js';
 
 /** The conclusion, the last line or a diagnostic already gives these warnings. */
@@ -44,10 +43,10 @@ const quotedBy = ({ values }: Warning): string => ('text' in values ? values.tex
 function findingsOf(same: readonly Warning[]): readonly Finding[] {
   const [{ code, values }] = same;
   if (withoutRange.has(code))
-    return groupBy(same, (one) => sentenceOf([one])).map(([text, of]) => findingOf(of, text, []));
+    return [...Map.groupBy(same, (one) => sentenceOf([one]))].map(([text, of]) => findingOf(of, text, []));
   if (!('text' in values)) return [findingOf(same, sentenceOf(same), evidenceOf(same, sentenceOf(same)))];
   // Quoted texts that differ only in their numbers, such as the same error in each round, are one finding.
-  return groupBy(same, (one) => quotedBy(one).replace(/\d[\d.,]*/g, '')).map(([, similar]) => {
+  return [...Map.groupBy(same, (one) => quotedBy(one).replace(/\d[\d.,]*/g, ''))].map(([, similar]) => {
     const text = sentenceOf(similar);
     const others = evidenceOf(similar, text);
     return findingOf(similar, others.length === 0 ? text : `${text} (and ${others.length} similar)`, others);

@@ -8,7 +8,6 @@ import { allowanceOf } from '../../measure/compare/allowance.js';
 import { replayLines } from '../../rules/replay-text.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { largeText } from '../shared/growth.js';
-import { groupBy } from '../shared/text.js';
 import { inconclusiveLoads, rowsOf, type LockReport } from './lock-changes.js';
 import { timedGaps } from './timed-words.js';
 
@@ -22,7 +21,7 @@ const notSimulated = 'the lock cannot run on a simulated clock';
 const whyUncounted = ({ costs }: Version): string => costs?.whyMissing ?? notSimulated;
 
 function byReason(gaps: readonly Gap[]): readonly (readonly [names: string, why: string])[] {
-  return groupBy(gaps, ({ why }) => why).map(([why, all]) => [inWords(all.map(({ name }) => name)), why]);
+  return [...Map.groupBy(gaps, ({ why }) => why)].map(([why, all]) => [inWords(all.map(({ name }) => name)), why]);
 }
 
 /** Returns the metrics that make a comparison inconclusive, because only the old version has them. */

@@ -1,7 +1,6 @@
 /** One compared metric, as a row of the table and as a diagnostic if it got worse. */
 import type { ChangeRow } from '../shared/changes.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
-import { groupBy } from '../shared/text.js';
 
 export interface MetricChange extends ChangeRow {
   /** The name that `--accept` takes. */
@@ -50,7 +49,8 @@ export function regressionDiagnostics(changes: readonly MetricChange[]): readonl
   const regressions = changes
     .filter(({ mark }) => mark === 'worse')
     .filter(({ cause, observed, source }, at) => at === 0 || Boolean(cause ?? observed ?? source));
-  return groupBy(regressions, ({ cause, text }) => cause ?? text).map(([, all]) => diagnosticOf(all, 'regression'));
+  const byCause = Map.groupBy(regressions, ({ cause, text }) => cause ?? text);
+  return [...byCause.values()].map((all) => diagnosticOf(all, 'regression'));
 }
 
 export function warningDiagnostics(changes: readonly MetricChange[]): readonly Diagnostic[] {

@@ -4,7 +4,6 @@ import { plural } from '../../base/words.js';
 import { lockSubject } from '../../rules/subject.js';
 import type { Diagnostic, DiagramItem } from '../shared/diagnostic-blocks.js';
 import type { Bars, Block, Page, Timeline, Trend, ZoneMap } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { barChart } from './bars.js';
 import { sharesChart } from './clients.js';
 import { percentileChart, trendChart } from './curves.js';
@@ -190,7 +189,7 @@ function trendSections(trends: readonly Trend[], labels: readonly string[], isLe
   const charts = first.map((trend) => chartOf(trend, trend.others));
   return [
     ...(isLeading ? withLeadingPair(charts) : charts.map(sectionOf)),
-    ...groupBy(more, ({ others }) => others).map(([others, of]) =>
+    ...[...Map.groupBy(more, ({ others }) => others)].map(([others, of]) =>
       folded(
         `With ${others}`,
         of.map((trend) => sectionOf(chartOf(trend))),

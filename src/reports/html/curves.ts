@@ -3,7 +3,6 @@ import type { LatencyName, StoredHistograms } from '../../contract/index.js';
 import { formatCount, formatFigure, formatSettingMs } from '../../base/units.js';
 import { percentileCurve } from '../../measure/record/hdr-text.js';
 import type { Page, Trend } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import {
   capacityText,
   forBothLayouts,
@@ -61,7 +60,7 @@ export function percentileChart(
   labels: readonly string[],
   { flaws, exactWaitsUpTo }: Pick<Page, 'flaws' | 'exactWaitsUpTo'>,
 ): { readonly draw: (size: ChartSize) => Markup; readonly hint: string } | null {
-  const all = groupBy(stored, ({ strategy }) => strategy).map(([label, of]) => {
+  const all = [...Map.groupBy(stored, ({ strategy }) => strategy)].map(([label, of]) => {
     const recorded = percentileCurve(
       of.flatMap(({ histograms, freeKey }) => (latency === 'freeKey' ? (freeKey ?? []) : histograms[latency])),
     );

@@ -8,7 +8,7 @@ import { inWords, plural } from '../../base/words.js';
 import type { Diagram, Moment } from '../../contract/index.js';
 import { commonPrefix, momentText, shortAnswer } from '../shared/diagram.js';
 import type { DiagramItem } from '../shared/page.js';
-import { groupBy, wrap } from '../shared/text.js';
+import { wrap } from '../shared/text.js';
 import { forBothLayouts, type Layout } from './drawing.js';
 import { html, nothing, type Markup } from './markup.js';
 
@@ -211,6 +211,6 @@ function drawAnswer(answer: string, x: number, y: number): Markup {
 /** Returns text such as ": OK (master 1 and master 2), none (master 3)". */
 function answersOf({ servers }: Diagram, { answers }: Moment): string {
   if (answers.length === 0) return '';
-  const groups = groupBy(answers, ({ answer }) => shortAnswer(answer, 'none'));
+  const groups = [...Map.groupBy(answers, ({ answer }) => shortAnswer(answer, 'none'))];
   return `: ${groups.map(([answer, of]) => `${answer} (${inWords(of.map(({ server }) => servers[server]))})`).join(', ')}`;
 }

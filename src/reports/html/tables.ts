@@ -9,7 +9,6 @@ import {
   type Page,
   type Table,
 } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { html, nothing, prose, type Markup } from './markup.js';
 import { colourOf } from './style.js';
 
@@ -85,7 +84,7 @@ export function tableOf(
   const wraps = !isWide && columns.length > phoneColumns && rows.length <= longTable;
   const groups = neighbours(columns);
   const hasGroups = groups.some(([group]) => group !== '');
-  const sections = groupBy([...rows.keys()], (at) => rows[at].heading ?? '');
+  const sections = [...Map.groupBy([...rows.keys()], (at) => rows[at].heading ?? '')];
   const headingOf = (heading: string, result: Cell | undefined): Markup =>
     heading === ''
       ? nothing

@@ -5,7 +5,6 @@ import type { ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
 import type { LabelledLines } from '../shared/diagnostic-blocks.js';
 import type { Page } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { scorecardPage } from './page.js';
 import type { EventName } from '../../scorecard/event-names.js';
 
@@ -86,7 +85,7 @@ export function loadResult(more: Partial<LoadResult> = {}): LoadResult {
 
 /** Returns the lines under each heading, as "label | text". */
 export function groupsOf({ lines }: Pick<LabelledLines, 'lines'>): string[][] {
-  return groupBy(lines, ({ heading = '' }) => heading).map(([, own]) =>
+  return [...Map.groupBy(lines, ({ heading = '' }) => heading)].map(([, own]) =>
     own.map(({ label, text, code }) => `${label} | ${text ?? code}`),
   );
 }

@@ -7,7 +7,7 @@ import { deathCellOf, events, isQuorum, type ScorecardEvent } from '../../scorec
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { layOut } from '../shared/grid.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
-import { capitalised, groupBy } from '../shared/text.js';
+import { capitalised } from '../shared/text.js';
 import { cellFor, resultIn } from './cells.js';
 import { legendOf } from './vocabulary.js';
 
@@ -122,7 +122,7 @@ function timersOf(rows: readonly ScorecardRow[]): string {
     const timer = deathCellOf(row)?.timer;
     return timer === undefined ? [] : { lock: row.strategy, time: formatSettingMs(timer.ms) };
   });
-  const failovers = groupBy(timed, ({ time }) => time).map(([time, some]) =>
+  const failovers = [...Map.groupBy(timed, ({ time }) => time)].map(([time, some]) =>
     some.length === rows.length ? time : `${time} for ${inWords(some.map(({ lock }) => lock))}`,
   );
   const leases = rows.flatMap(({ strategy, lockTest }) =>

@@ -3,7 +3,6 @@ import { isOpen } from '../../scorecard/cell.js';
 import { titleOf } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import type { Block, Fact } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { missedPrediction, resultOf } from './cells.js';
 import { mitigationCommands } from './mitigations.js';
 import { cellOf, definitionOf, outcomeLabels, terms, type Result } from './vocabulary.js';
@@ -50,8 +49,8 @@ function unexpectedResults(row: ScorecardRow): readonly Fact[] {
 function reasons(row: ScorecardRow): readonly Fact[] {
   const { strategy, cells, missing } = row;
   if (missing !== undefined) return [];
-  const groups = groupBy(cells.filter(isOpen), ({ outcome, why }) => `${outcomeLabels[outcome]}. Reason: ${why}`);
-  return groups.map(([text, some]) => ({
+  const groups = Map.groupBy(cells.filter(isOpen), ({ outcome, why }) => `${outcomeLabels[outcome]}. Reason: ${why}`);
+  return [...groups].map(([text, some]) => ({
     labels: [strategy],
     text: some.length === cells.length ? text : `${some.map((cell) => titleOf(row, cell)).join('; ')}: ${text}`,
   }));

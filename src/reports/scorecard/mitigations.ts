@@ -4,7 +4,6 @@ import { appliesTo, hasHelped } from '../../scorecard/mitigations.js';
 import type { Mitigation, ScorecardRow } from '../../scorecard/row.js';
 import { postgresCondition, postgresConditionDocs } from '../shared/advice.js';
 import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
-import { groupBy } from '../shared/text.js';
 
 interface Tried {
   readonly row: ScorecardRow;
@@ -50,7 +49,7 @@ function costOf({ row, mitigation }: Tried): string {
 
 /** Returns a line for each distinct text. It names its locks unless it holds for all locks in the heading. */
 function linesFor(label: string, helped: readonly Tried[], textOf: (tried: Tried) => string): LabelledLine[] {
-  return groupBy(helped, textOf).map(([text, some]) => ({
+  return [...Map.groupBy(helped, textOf)].map(([text, some]) => ({
     label,
     text: locksOf(some).length === locksOf(helped).length ? text : `${text} (${locksOf(some).join(', ')})`,
   }));
@@ -79,8 +78,9 @@ function mitigationLines(tried: readonly Tried[], rows: readonly ScorecardRow[])
   const { name } = tried[0].mitigation;
   const helped = tried.filter(({ mitigation }) => hasHelped(mitigation));
   const failed = tried.filter(({ mitigation }) => mitigation.with.outcome === 'BROKEN');
+  const byHarm = [...Map.groupBy(failed, harmOf)];
   const limits = [
-    ...groupBy(failed, harmOf).map(([harm, some]) => `for ${inWords(locksOf(some))}, it did not prevent ${harm}`),
+    ...byHarm.map(([harm, some]) => `for ${inWords(locksOf(some))}, it did not prevent ${harm}`),
     ...limitsOf(name, helped, rows),
   ];
   const needsDurability = name === 'synchronous replica' && helped.length > 0;
@@ -95,7 +95,7 @@ function mitigationLines(tried: readonly Tried[], rows: readonly ScorecardRow[])
 }
 
 export function mitigationBlocks(rows: readonly ScorecardRow[]): readonly LabelledLines[] {
-  const lines = groupBy(triedIn(rows), ({ mitigation }) => mitigation.name).flatMap(([, tried]) =>
+  const lines = [...Map.groupBy(triedIn(rows), ({ mitigation }) => mitigation.name)].flatMap(([, tried]) =>
     mitigationLines(tried, rows),
   );
   if (lines.length === 0) return [];

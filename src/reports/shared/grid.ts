@@ -157,11 +157,9 @@ function totalWidth(columns: readonly Column[]): number {
 const widths = new WeakMap<Column, number>();
 
 function widthOf(column: Column): number {
-  const width =
-    widths.get(column) ??
-    Math.max(...[...headOf(column), ...column.cells.map(({ text }) => text)].map((text) => stringWidth(text)));
-  widths.set(column, width);
-  return width;
+  return widths.getOrInsertComputed(column, () =>
+    Math.max(...[...headOf(column), ...column.cells.map(({ text }) => text)].map((text) => stringWidth(text))),
+  );
 }
 
 function cellText(column: Column, row: number, before: number, paint: Paint): string {

@@ -41,15 +41,4 @@ export function chunks(word: string, size: number): string[] {
   return parts;
 }
 
-export function groupBy<T>(items: readonly T[], textOf: (item: T) => string): [text: string, items: T[]][] {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const text = textOf(item);
-    const group = groups.get(text);
-    if (group === undefined) groups.set(text, [item]);
-    else group.push(item);
-  }
-  return [...groups];
-}
-
 export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

@@ -12,7 +12,7 @@ import { isLoadWarning } from '../benchmark/load-warnings.js';
 import { metricCell } from '../benchmark/main-table.js';
 import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import { unrankedTexts } from '../benchmark/speed.js';
-import { capitalised, groupBy } from '../shared/text.js';
+import { capitalised } from '../shared/text.js';
 import { measuredLocks, resultsOf, type Measured } from './measured.js';
 import { appsRanking } from '../benchmark/apps-ranking.js';
 import { hasGoal, assessValue } from './results.js';
@@ -67,7 +67,7 @@ function outcomeText(measured: readonly Measured[]): string {
   };
   const order: readonly RunStatus[] = ['FAIL', 'INCONCLUSIVE', 'WARN', 'PASS'];
   const sorted = order.flatMap((status) => measured.filter((one) => statusIn(one) === status));
-  return groupBy(sorted, resultWords)
+  return [...Map.groupBy(sorted, resultWords)]
     .map(([text, of]) => `${text} with ${statusIn(of[0]) === 'PASS' ? valuesText(of, drawbacksOf) : valuesText(of)}.`)
     .join(' ');
 }

@@ -6,7 +6,6 @@ import { settingsText } from '../../measure/sweeps/runs.js';
 import { type Sweep } from '../../measure/sweeps/sweep.js';
 import { hasPassed, keptFixedRate, throughputOf } from '../benchmark/run-facts.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
-import { groupBy } from '../shared/text.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
 import { isValid, measuredLocks, resultsOf, without } from './measured.js';
 import { optionHeading } from '../../rules/env-values.js';
@@ -29,7 +28,7 @@ export interface SweepCurve {
 function curvesOf(sweep: Sweep, option: string): readonly SweepCurve[] {
   const { values } = sweep.options.find(({ name }) => name === option)!;
   return [...measuredLocks(sweep)].flatMap(([strategy, measured]) =>
-    groupBy(measured, ({ settings }) => settingsText(without(settings, option))).map(([text, of]) => ({
+    [...Map.groupBy(measured, ({ settings }) => settingsText(without(settings, option)))].map(([text, of]) => ({
       strategy,
       text,
       others: Object.values(without(of[0].settings, option)),
@@ -118,7 +117,7 @@ function chartsOf(
 ): readonly Trend[] {
   const curves = curvesOf(sweep, option);
   const isSplit = curves.length > curveLimit;
-  const charts = isSplit ? groupBy(curves, ({ text }) => text) : [['', curves] as const];
+  const charts = isSplit ? [...Map.groupBy(curves, ({ text }) => text)] : [['', curves] as const];
   return charts.flatMap(([others, of]) =>
     draw(
       of.map((curve) => ({

@@ -25,8 +25,7 @@ export function measuredLocks(sweep: Pick<Sweep, 'runs'>): ReadonlyMap<string, r
   const locks = new Map<string, Measured[]>();
   for (const { settings, result } of resultsOf(sweep)) {
     const isIncomplete = lacksRecords(result);
-    for (const run of result.runs)
-      locks.set(run.strategy, [...(locks.get(run.strategy) ?? []), { settings, run, isIncomplete }]);
+    for (const run of result.runs) locks.getOrInsert(run.strategy, []).push({ settings, run, isIncomplete });
   }
   return locks;
 }

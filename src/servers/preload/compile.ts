@@ -63,10 +63,7 @@ export async function compile(folder: string, name: string, source: string): Pro
 
 function findsHeaders(program: string, args: readonly string[]): boolean {
   const key = [program, ...args].join(' ');
-  const known = usable.get(key);
-  if (known !== undefined) return known;
   const options = { input: headers, timeout: compileLimitMs };
-  const works = spawnSync(program, [...args, '-E', '-x', 'c', '-'], options).status === 0;
-  usable.set(key, works);
-  return works;
+  const check = (): boolean => spawnSync(program, [...args, '-E', '-x', 'c', '-'], options).status === 0;
+  return usable.getOrInsertComputed(key, check);
 }

@@ -65,9 +65,7 @@ export class Preloads {
    * LD_PRELOAD does not allow spaces.
    */
   async #library(name: string, source: string): Promise<string> {
-    let built = this.#libraries.get(name);
-    if (built === undefined) this.#libraries.set(name, (built = compile(this.#folder, name, source)));
-    giveToServerUser(await built);
+    giveToServerUser(await this.#libraries.getOrInsertComputed(name, () => compile(this.#folder, name, source)));
     return `../shims/${name}.so`;
   }
 }

@@ -1,6 +1,7 @@
 /** A file through which lockbench and a server exchange 64-bit numbers. The server maps the file into its memory. */
-import { closeSync, openSync, readSync, writeFileSync, writeSync } from 'node:fs';
+import { readSync, writeFileSync, writeSync } from 'node:fs';
 import { giveToServerUser } from '../server-user.js';
+import { openFile } from '../../base/open-file.js';
 
 export class SharedFile {
   constructor(
@@ -12,26 +13,19 @@ export class SharedFile {
   }
 
   write(position: number, words: BigInt64Array | BigUint64Array): void {
-    this.#open((fd) => writeSync(fd, words, 0, words.byteLength, position));
+    using file = openFile(this.path, 'r+');
+    writeSync(file.fd, words, 0, words.byteLength, position);
   }
 
   read(position: number, count: number): BigUint64Array {
     const words = new BigUint64Array(count);
-    this.#open((fd) => readSync(fd, words, 0, words.byteLength, position));
+    using file = openFile(this.path, 'r+');
+    readSync(file.fd, words, 0, words.byteLength, position);
     return words;
   }
 
   /** Overwrites the file with zeros. Truncating a memory-mapped file would crash the server. */
   clear(): void {
     this.write(0, new BigUint64Array(this.sizeBytes / 8));
-  }
-
-  #open(use: (fd: number) => unknown): void {
-    const fd = openSync(this.path, 'r+');
-    try {
-      use(fd);
-    } finally {
-      closeSync(fd);
-    }
   }
 }

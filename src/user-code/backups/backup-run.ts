@@ -127,11 +127,9 @@ export function currentBackupRun(): BackupRun {
 /** Passes the current run on to the thread that `start` creates. */
 export function withBackupsInThread<T>(start: () => T): T {
   setEnvironmentData(backupVariable, JSON.stringify(currentBackupRun()));
-  try {
-    return start();
-  } finally {
-    setEnvironmentData(backupVariable, undefined as never);
-  }
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => setEnvironmentData(backupVariable, undefined as never));
+  return start();
 }
 
 /** Runs a function of the API, and then names the changed files. Calls that overlap share one run. */

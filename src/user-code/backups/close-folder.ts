@@ -40,20 +40,16 @@ function shortPath(path: string): string {
 }
 
 function haveSameBytes(paths: readonly [string, string]): boolean {
-  const fds: number[] = [];
+  using cleanUp = new DisposableStack();
+  const fds = paths.map((path) => cleanUp.adopt(fs.openSync(path, 'r'), fs.closeSync));
   const nextBlock = (fd: number): Buffer => {
     const block = Buffer.allocUnsafe(blockBytes);
     return block.subarray(0, fs.readSync(fd, block));
   };
-  try {
-    for (const path of paths) fds.push(fs.openSync(path, 'r'));
-    for (;;) {
-      const [one, other] = fds.map(nextBlock);
-      if (!one.equals(other)) return false;
-      if (one.length === 0) return true;
-    }
-  } finally {
-    for (const fd of fds) fs.closeSync(fd);
+  for (;;) {
+    const [one, other] = fds.map(nextBlock);
+    if (!one.equals(other)) return false;
+    if (one.length === 0) return true;
   }
 }
 

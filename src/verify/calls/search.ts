@@ -170,15 +170,10 @@ export class CallSearch {
 
   /** Returns whether one of the two calls writes a table or key that the other one uses. */
   #haveConflict({ calls }: AppTestCase): boolean {
-    const key = callsOf({ calls });
-    if (!this.#conflicts.has(key)) {
+    return this.#conflicts.getOrInsertComputed(callsOf({ calls }), () => {
       const [one, other] = calls.map(({ name }) => this.#alone.get(name)!.steps);
-      this.#conflicts.set(
-        key,
-        one!.some((step) => conflicts(step, other!)),
-      );
-    }
-    return this.#conflicts.get(key)!;
+      return one!.some((step) => conflicts(step, other!));
+    });
   }
 
   /** The pairs of calls that have conflicting requests, but whose first interleaving is still to be run. */

@@ -159,9 +159,7 @@ class TokenGrowth {
   ) {
     for (const row of firsts) {
       if (operations.fence[row] < 0n) continue;
-      const own = this.#next.get(operations.contender[row]);
-      if (own === undefined) this.#next.set(operations.contender[row], { firsts: [row], at: 0 });
-      else own.firsts.push(row);
+      this.#next.getOrInsert(operations.contender[row], { firsts: [], at: 0 }).firsts.push(row);
     }
   }
 

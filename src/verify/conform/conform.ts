@@ -35,11 +35,9 @@ const parallelLocks = 3;
 export async function conform(plan: ConformPlan): Promise<ConformDocument> {
   // Check first that the server programs are available. If one is missing, the user then gets one error message instead
   // of one from each child process.
-  const hosts = new ServerHosts(hostsSettings(plan.servers, plan.image));
-  try {
+  {
+    await using hosts = new ServerHosts(hostsSettings(plan.servers, plan.image));
     await hosts.all(plan.contestants);
-  } finally {
-    await hosts.close();
   }
   announce(plan);
   const found = new Map<LockUnderTest, CaseResult[]>(plan.contestants.map((lockUnderTest) => [lockUnderTest, []]));

@@ -26,8 +26,8 @@ export async function findLayout(client: Client, masters: readonly ControlledSer
   const held = await keysOf(masters);
   await client.release(grant);
   await client.quiesce();
-  const kept = new Set([...(await keysOf(masters))].filter((key) => !before.has(key)));
-  const removed = [...held].filter((key) => !kept.has(key) && key.includes(probeKey));
+  const kept = (await keysOf(masters)).difference(before);
+  const removed = [...held.difference(kept)].filter((key) => key.includes(probeKey));
   const types = await Promise.all(removed.map((key) => typeOf(client, masters, key)));
   const template = removed.find((_, i) => types[i] !== 'other')?.split(probeKey) ?? null;
   const bookkeepingParts = [...kept].map((key) => key.split(probeKey));

@@ -68,11 +68,9 @@ function surroundings(lockUnderTest: LockUnderTest, strategy: LockStrategy, lab:
   const findKeys = async (): Promise<Layout> => {
     if (!lab.isRedis) return unknownLayout;
     const world = createWorld(lockUnderTest, strategy, lab, layout);
-    try {
-      return await findLayout(await world.open(), masters);
-    } finally {
-      await world.close();
-    }
+    await using cleanUp = new AsyncDisposableStack();
+    cleanUp.defer(() => world.close());
+    return await findLayout(await world.open(), masters);
   };
   const layout = (): Promise<Layout> => (found ??= findKeys());
   const { topology, claims } = lockUnderTest;

@@ -131,9 +131,7 @@ function traceLines({ calls, facts }: TestCaseHistory, call: Call, requests: rea
     const text = `${sentText({ ...request, commands })}${facts.servers > 1 ? ` on server ${request.server + 1}` : ''}`;
     // Retries can differ in their token, so they are compared without their arguments.
     const key = JSON.stringify([request.server, request.signature, request.commands[0][1], request.answers]);
-    const seen = counts.get(key) ?? { text, count: 0 };
-    seen.count += 1;
-    counts.set(key, seen);
+    counts.getOrInsert(key, { text, count: 0 }).count += 1;
   }
   const lines = [...counts.values()].map(({ text, count }) => `  ${text}${count > 1 ? ` (${count} times)` : ''}`);
   return [
@@ -149,11 +147,7 @@ function serverAdvice({ facts }: TestCaseHistory, requests: readonly Request[]):
     signature.endsWith('WAIT') && answers.at(-1) === ':0\r\n';
   if (requests.some(isUnconfirmedWait))
     return 'No replica confirmed the WAIT. To start replicas, add --topology replicated.';
-  const copies = new Map<string, Request[]>();
-  for (const request of requests) {
-    const key = JSON.stringify([request.server, request.commands]);
-    copies.set(key, [...(copies.get(key) ?? []), request]);
-  }
+  const copies = Map.groupBy(requests, ({ server, commands }) => JSON.stringify([server, commands]));
   for (const same of copies.values()) {
     const connections = new Set(same.map(({ sender }) => sender.connection)).size;
     // The server grants the first copy and refuses the others, so the lock blocks itself.

@@ -141,7 +141,7 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
       allowed: () => named.map(addressOf),
       variables: env,
       onOther(address, socket) {
-        protocols.set(address, protocols.get(address) ?? null);
+        protocols.getOrInsert(address, null);
         if (socket !== null) learnProtocol(socket, (protocol) => protocols.set(address, protocol));
         after(patienceMs, done);
       },

@@ -172,37 +172,35 @@ export async function testInRealTime(
   const others = servers.map(({ address }) => address);
   const stored = await openStoredLocks(request);
   const runner = new RealRunner(request, stored, servers, strictRulesOf(options));
-  try {
-    const countMoved = async (): Promise<number> => (await stored.countMoved?.()) ?? 0;
-    const movedBefore = await countMoved();
-    await runner.prepare().catch(async (error: unknown) => {
-      if ((await countMoved()) > movedBefore) throw withMovedHint(error);
-      throw await withEnvHint(withAdvice(error, strategy, others), strategy);
-    });
-    const search = new Search(runner, {
-      stories: stories ?? (strategy.failover === undefined ? mostRealTestCases : testCasesBeforeFailover),
-      isBrief: stories === undefined,
-      ...(troubles === undefined ? {} : { troubles }),
-      ...(kinds === undefined ? {} : { kinds }),
-      isOnlyFaults: asked !== null,
-      isCompared: options.isCompared === true,
-      accepted: strategy.accepted ?? [],
-      isOver: () => false,
-      onProgress: progressShower(onPhase),
-    });
-    await (story === undefined ? search.run() : search.runOne(story)).catch((error: unknown) => {
-      // If the user interrupts the search, keep the results so far.
-      if (!request.signal.aborted) throw error;
-    });
-    const { learned, usedServers } = runner;
-    const result = search.result();
-    const words = [...lockWords(strategy), ...(strategy.backend === 'redis' ? ['--real-time'] : [])];
-    const test = lockTestOf({ strategy, result, learned, usedServers, lockWords: words, asked });
-    return { test: withServerNotes(test, request, others, runner.facts.serverName), result };
-  } finally {
-    await runner.close();
-    await stored.close?.();
-  }
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => stored.close?.());
+  cleanUp.defer(() => runner.close());
+  const countMoved = async (): Promise<number> => (await stored.countMoved?.()) ?? 0;
+  const movedBefore = await countMoved();
+  await runner.prepare().catch(async (error: unknown) => {
+    if ((await countMoved()) > movedBefore) throw withMovedHint(error);
+    throw await withEnvHint(withAdvice(error, strategy, others), strategy);
+  });
+  const search = new Search(runner, {
+    stories: stories ?? (strategy.failover === undefined ? mostRealTestCases : testCasesBeforeFailover),
+    isBrief: stories === undefined,
+    ...(troubles === undefined ? {} : { troubles }),
+    ...(kinds === undefined ? {} : { kinds }),
+    isOnlyFaults: asked !== null,
+    isCompared: options.isCompared === true,
+    accepted: strategy.accepted ?? [],
+    isOver: () => false,
+    onProgress: progressShower(onPhase),
+  });
+  await (story === undefined ? search.run() : search.runOne(story)).catch((error: unknown) => {
+    // If the user interrupts the search, keep the results so far.
+    if (!request.signal.aborted) throw error;
+  });
+  const { learned, usedServers } = runner;
+  const result = search.result();
+  const words = [...lockWords(strategy), ...(strategy.backend === 'redis' ? ['--real-time'] : [])];
+  const test = lockTestOf({ strategy, result, learned, usedServers, lockWords: words, asked });
+  return { test: withServerNotes(test, request, others, runner.facts.serverName), result };
 }
 
 /** Names the answer MOVED in a BAD_PLUGIN error, because libraries hide it. Returns other errors unchanged. */
@@ -241,20 +239,16 @@ export async function withOwnServers<T>(
   use: (setup: Omit<RealSetup, 'signal'>, server: Environment['servers'][number]) => Promise<T>,
 ): Promise<T> {
   const keyPrefix = 'lockbench:';
-  const hosts = new ServerHosts({
+  await using hosts = new ServerHosts({
     kind: servers === 'external' ? 'auto' : servers,
     image,
     persistence: 'none',
     keyPrefix,
   });
-  try {
-    const running = await (await hosts.hostFor(strategy.backend)).provision(strategy.topology);
-    const { endpoints } = running;
-    await createTables(strategy, endpoints);
-    return await use({ strategy, endpoints, keyPrefix }, running.servers[0]!);
-  } finally {
-    await hosts.close();
-  }
+  const running = await (await hosts.hostFor(strategy.backend)).provision(strategy.topology);
+  const { endpoints } = running;
+  await createTables(strategy, endpoints);
+  return await use({ strategy, endpoints, keyPrefix }, running.servers[0]!);
 }
 
 /**

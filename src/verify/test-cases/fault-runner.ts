@@ -153,8 +153,7 @@ export class FaultRunner {
         atEnd(() => (impairment.untilMs = stage.nowMs()));
     };
     const awaitConnections = (impairment: Impairment, to: number, missing: number): void => {
-      const waiting = this.#reconnections.get(impairment.process) ?? new Set();
-      this.#reconnections.set(impairment.process, waiting.add({ server: to, impairment, missing }));
+      this.#reconnections.getOrInsert(impairment.process, new Set()).add({ server: to, impairment, missing });
     };
     return {
       process,

@@ -34,12 +34,9 @@ const kinds = new Map<string, Kind>();
 
 export function kindOf(words: readonly string[]): Kind {
   const name = words[0] ?? '';
-  let kind = kinds.get(name);
-  if (kind === undefined) {
-    kind = Object.fromEntries(Object.entries(patterns).map(([fact, names]) => [fact, names.test(name)])) as Kind;
-    kinds.set(name, kind);
-  }
-  return kind;
+  const classify = (): Kind =>
+    Object.fromEntries(Object.entries(patterns).map(([fact, names]) => [fact, names.test(name)])) as Kind;
+  return kinds.getOrInsertComputed(name, classify);
 }
 
 export function isSetup(words: readonly string[]): boolean {

@@ -66,8 +66,6 @@ export class KnownScripts {
   }
 
   #learn(script: string): void {
-    const hash = this.#loaded.get(script) ?? hashOf(script);
-    this.#loaded.set(script, hash);
-    this.#known.set(hash, script);
+    this.#known.set(this.#loaded.getOrInsertComputed(script, hashOf), script);
   }
 }

@@ -40,16 +40,14 @@ export class Subscriber {
   ) {}
 
   subscribe(name: string, onMessage: OnMessage, onState: OnState): () => void {
-    let channel = this.#channels.get(name);
-    if (channel === undefined) this.#channels.set(name, (channel = { name, listeners: new Set(), state: 'off' }));
+    const channel = this.#channels.getOrInsertComputed(name, () => ({ name, listeners: new Set(), state: 'off' }));
     const listener: Listener = { onMessage, onState };
-    const joined = channel;
-    joined.listeners.add(listener);
+    channel.listeners.add(listener);
     // The server's permissions may have changed since it rejected an earlier listener.
-    if (joined.state === 'rejected') joined.state = 'off';
-    if (joined.state === 'live') {
+    if (channel.state === 'rejected') channel.state = 'off';
+    if (channel.state === 'live') {
       atTurnEnd(() => {
-        if (joined.listeners.has(listener) && joined.state === 'live') onState('live');
+        if (channel.listeners.has(listener) && channel.state === 'live') onState('live');
       });
     }
     this.#link ??= this.openLink({
@@ -57,9 +55,9 @@ export class Subscriber {
       down: () => this.#down(),
       message: (from, payload) => this.#message(from, payload),
     });
-    this.#updateSubscription(joined);
+    this.#updateSubscription(channel);
     return () => {
-      if (joined.listeners.delete(listener)) this.#updateSubscription(joined);
+      if (channel.listeners.delete(listener)) this.#updateSubscription(channel);
     };
   }
 

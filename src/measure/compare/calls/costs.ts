@@ -187,8 +187,6 @@ export async function countCosts(appRunner: AppRunner, folder: string): Promise<
       failure: failure && hideSecrets(failure),
     });
   }
-  return [...new Set(costs.map(({ name }) => name))].map((name) => {
-    const all = costs.filter((one) => one.name === name);
-    return appRunner.loaded.names.includes(name) ? all[0]! : joined(all);
-  });
+  const byName = Map.groupBy(costs, ({ name }) => name);
+  return [...byName].map(([name, all]) => (appRunner.loaded.names.includes(name) ? all[0]! : joined(all)));
 }

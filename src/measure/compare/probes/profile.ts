@@ -28,9 +28,7 @@ function pathOf({ url }: Runtime.CallFrame): string | null {
 const sources = new Map<string, readonly string[]>();
 
 function linesOf(path: string): readonly string[] {
-  const lines = sources.get(path) ?? (existsSync(path) ? readFileSync(path, 'utf8').split('\n') : []);
-  sources.set(path, lines);
-  return lines;
+  return sources.getOrInsertComputed(path, () => (existsSync(path) ? readFileSync(path, 'utf8').split('\n') : []));
 }
 
 /** @param where A line, or the name of a function of Node.js. V8 has no line for such a call, so it is searched. */
@@ -85,15 +83,13 @@ function sharesOf({ nodes }: Profiler.Profile): readonly LineShare[] {
 export async function profileOf(work: () => Promise<void>): Promise<readonly LineShare[]> {
   const session = new Session();
   session.connect();
-  try {
-    await session.post('Profiler.enable');
-    await session.post('Profiler.setSamplingInterval', { interval: intervalUs });
-    await session.post('Profiler.start');
-    await work();
-    return sharesOf((await session.post('Profiler.stop')).profile);
-  } finally {
-    session.disconnect();
-  }
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => session.disconnect());
+  await session.post('Profiler.enable');
+  await session.post('Profiler.setSamplingInterval', { interval: intervalUs });
+  await session.post('Profiler.start');
+  await work();
+  return sharesOf((await session.post('Profiler.stop')).profile);
 }
 
 interface Profiled {

@@ -65,9 +65,7 @@ export async function rowsRead(setup: RealSetup, isConfirming: boolean): Promise
     throw cannotFinish(`PostgreSQL gave no statistics: ${error.message}`);
   };
   const admin = await postgresAdminCommands.openAdmin(setup.endpoints[0], limitMs).catch(failed);
-  try {
-    return await count(setup, (sql) => admin.call(sql).catch(failed) as ReturnType<Query>, isConfirming);
-  } finally {
-    admin.close();
-  }
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => admin.close());
+  return await count(setup, (sql) => admin.call(sql).catch(failed) as ReturnType<Query>, isConfirming);
 }

@@ -26,12 +26,10 @@ async function redisItems(endpoint: NodeEndpoint): Promise<readonly ServerItem[]
     if (isLastingText && isCounter(await admin.call('GET', id))) return [];
     return [{ what: 'keys', id, endMs: ms === -1 ? Infinity : nowMs() + ms }];
   };
-  try {
-    const keys = (await admin.call('KEYS', '*')) as readonly string[];
-    return (await Promise.all(keys.map(itemOf))).flat();
-  } finally {
-    admin.close();
-  }
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => admin.close());
+  const keys = (await admin.call('KEYS', '*')) as readonly string[];
+  return (await Promise.all(keys.map(itemOf))).flat();
 }
 
 async function postgresItems(endpoint: NodeEndpoint): Promise<readonly ServerItem[]> {
@@ -45,21 +43,19 @@ async function postgresItems(endpoint: NodeEndpoint): Promise<readonly ServerIte
 async function etcdItems(endpoint: NodeEndpoint): Promise<readonly ServerItem[]> {
   const { openEtcdAdmin } = await import('../../../backends/etcd/etcd-admin.js');
   const admin = await openEtcdAdmin(endpoint, limitMs);
-  try {
-    const keys = (await admin.allKeys()).filter(({ lease, value }) => lease !== 0n || !isCounter(value));
-    const endOf = async (lease: bigint): Promise<readonly [bigint, number]> => [
-      lease,
-      1000 * (await admin.secondsLeft(lease)) + nowMs(),
-    ];
-    const ends = new Map(await Promise.all((await admin.leases()).map(endOf)));
-    const keyEndMs = (lease: bigint): number => (lease === 0n ? Infinity : (ends.get(lease) ?? nowMs()));
-    return [
-      ...[...ends].map(([lease, endMs]): ServerItem => ({ what: 'leases', id: String(lease), endMs })),
-      ...keys.map(({ key, lease }): ServerItem => ({ what: 'keys', id: key, endMs: keyEndMs(lease) })),
-    ];
-  } finally {
-    admin.close();
-  }
+  using cleanUp = new DisposableStack();
+  cleanUp.defer(() => admin.close());
+  const keys = (await admin.allKeys()).filter(({ lease, value }) => lease !== 0n || !isCounter(value));
+  const endOf = async (lease: bigint): Promise<readonly [bigint, number]> => [
+    lease,
+    1000 * (await admin.secondsLeft(lease)) + nowMs(),
+  ];
+  const ends = new Map(await Promise.all((await admin.leases()).map(endOf)));
+  const keyEndMs = (lease: bigint): number => (lease === 0n ? Infinity : (ends.get(lease) ?? nowMs()));
+  return [
+    ...[...ends].map(([lease, endMs]): ServerItem => ({ what: 'leases', id: String(lease), endMs })),
+    ...keys.map(({ key, lease }): ServerItem => ({ what: 'keys', id: key, endMs: keyEndMs(lease) })),
+  ];
 }
 
 export const itemListers: Readonly<Partial<Record<BackendName, Lister>>> = {

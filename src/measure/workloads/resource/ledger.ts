@@ -54,8 +54,6 @@ export class Ledger {
   }
 
   #stateOf(key: number): KeyState {
-    let state = this.#keys.get(key);
-    if (state === undefined) this.#keys.set(key, (state = { items: new Map(), highestFence: -1n }));
-    return state;
+    return this.#keys.getOrInsertComputed(key, () => ({ items: new Map(), highestFence: -1n }));
   }
 }

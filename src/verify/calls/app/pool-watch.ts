@@ -8,8 +8,7 @@ export function watchPools(currentCall: () => number, onSecond: (place: Place | 
   const pools = new WeakMap<object, Map<object, number>>();
   onLoad(/\/node_modules\/pg-pool\/index\.js$/, (Pool) => {
     around(Pool['prototype'] ?? {}, 'connect', (args, go, pool: object) => {
-      const holders = pools.get(pool) ?? new Map<object, number>();
-      pools.set(pool, holders);
+      const holders = pools.getOrInsertComputed(pool, () => new Map());
       const call = currentCall();
       if ([...holders.values()].includes(call)) onSecond(placeIn(stackHere()));
       // `pool.query` passes a callback. It gives its connection back without waiting for anything else.

@@ -237,12 +237,8 @@ export class RedisGate implements Gate {
   }
 
   isReading(verb: string): boolean {
-    if (!this.#isReading.has(verb))
-      this.#isReading.set(
-        verb,
-        /^watch$/i.test(verb) || /^\+?readonly\r$/m.test(this.network.call('COMMAND', 'INFO', verb)),
-      );
-    return this.#isReading.get(verb)!;
+    const isReadOnly = (): boolean => /^\+?readonly\r$/m.test(this.network.call('COMMAND', 'INFO', verb));
+    return /^watch$/i.test(verb) || this.#isReading.getOrInsertComputed(verb, isReadOnly);
   }
 
   accessOf(words: readonly string[]): Access | null {

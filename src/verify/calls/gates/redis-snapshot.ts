@@ -68,7 +68,7 @@ function monitoredWords(line: string): readonly string[] {
 export class RedisSnapshot {
   readonly databases = new Set(['0']);
   /** The saved keys by their names. Several databases can have the same name. */
-  readonly #saved = new Map<string, readonly SavedKey[]>();
+  readonly #saved = new Map<string, SavedKey[]>();
   /** The names of the saved keys that this test case has got. */
   #loaded = new Set<string>();
   /** The keys that this test case has got, as they were then, by their database and name. */
@@ -121,7 +121,7 @@ export class RedisSnapshot {
     for (const { expiresInMs: ms, ...key } of this.#withDumps(this.#list())) {
       // A program of the app sets real expiries, which look like a time in the distant past.
       const expiresInMs = ms !== null && ms < 0 ? ms + farMs : ms;
-      this.#saved.set(key.name, [...(this.#saved.get(key.name) ?? []), { ...key, expiresInMs }]);
+      this.#saved.getOrInsert(key.name, []).push({ ...key, expiresInMs });
     }
     this.#loaded = new Set(this.#saved.keys());
   }

@@ -47,8 +47,8 @@ function asTime(json: string, [fromMs, toMs]: Run['clock']): string | undefined 
 }
 
 function patternOf(text: string): RegExp {
-  const escaped = text.trim().replace(/[$()+.?[\\\]^{|}]/g, '\\$&');
-  return new RegExp(`^${escaped.replaceAll('*', '.*')}($|\\.)`, 'i');
+  const pattern = text.trim().split('*').map(RegExp.escape).join('.*');
+  return new RegExp(`^${pattern}($|\\.)`, 'i');
 }
 
 function everyItem({ items, answers, later }: Outcome): readonly Item[] {
@@ -163,8 +163,7 @@ export class Noise {
   #valuesOf(run: Run): ReadonlyMap<string, readonly string[]> {
     const values = new Map<string, string[]>();
     for (const item of everyItem(this.outcomeOf(run)))
-      for (const [path, value] of item.fields)
-        values.set(pathKey(item, path), [...(values.get(pathKey(item, path)) ?? []), value]);
+      for (const [path, value] of item.fields) values.getOrInsert(pathKey(item, path), []).push(value);
     return values;
   }
 

@@ -67,7 +67,8 @@ export class GapFinder {
   ) {
     const keys = waits.reduce((most, { key }) => Math.max(most, key + 1), rows.keys);
     this.#heldUntilNs = new Float64Array(keys).fill(options.windowNs[0]);
-    for (const { key, sinceNs, untilNs } of waits) append(this.#waits, key, { fromNs: sinceNs, toNs: untilNs });
+    for (const { key, sinceNs, untilNs } of waits)
+      this.#waits.getOrInsert(key, []).push({ fromNs: sinceNs, toNs: untilNs });
   }
 
   /** Processes the next block of lock grants. The grants must be sorted by time. */
@@ -104,7 +105,7 @@ export class GapFinder {
 
   #addFreeTime(freeTime: FreeTime): void {
     this.#freeTimes.push(freeTime);
-    append(this.#freeTimesOf, freeTime.key, freeTime);
+    this.#freeTimesOf.getOrInsert(freeTime.key, []).push(freeTime);
     if (this.#freeTimes.length - this.#oldest <= freeTimesLimit) return;
     const oldest = this.#freeTimes[this.#oldest];
     this.#oldest += 1;
@@ -195,12 +196,6 @@ export class WorstKeyGaps {
   #countLongWait(key: number): void {
     this.#leaseLongWaits.set(key, (this.#leaseLongWaits.get(key) ?? 0) + 1);
   }
-}
-
-function append<T>(lists: Map<number, T[]>, key: number, item: T): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [item]);
-  else list.push(item);
 }
 
 /**

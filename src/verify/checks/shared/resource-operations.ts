@@ -42,9 +42,7 @@ const seen = new WeakMap<ResourceRows, WritesSeen>();
  * need it.
  */
 export function writesSeen(rows: ResourceRows): WritesSeen {
-  let found = seen.get(rows);
-  if (found === undefined) seen.set(rows, (found = findRepeated(rows)));
-  return found;
+  return seen.getOrInsertComputed(rows, findRepeated);
 }
 
 function findRepeated(rows: ResourceRows): WritesSeen {

@@ -128,8 +128,7 @@ function requireEffectiveFaults(verdicts: Verdict[], { faults }: History): Verdi
  * 'undecided', then 'pass'. The violations are summed.
  */
 export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdict[] {
-  const byCheck = new Map<string, Verdict[]>();
-  for (const verdict of rounds.flat()) byCheck.set(verdict.check, [...(byCheck.get(verdict.check) ?? []), verdict]);
+  const byCheck = Map.groupBy(rounds.flat(), ({ check }) => check);
   return [...byCheck.values()].map((verdicts) => {
     const worst = (['fail', 'undecided'] as const).flatMap((kind) =>
       verdicts.filter(({ verdict }) => verdict === kind),

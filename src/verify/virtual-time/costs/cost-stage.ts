@@ -263,9 +263,8 @@ export class CostStage {
 
   /** Takes the lock, and keeps it until `release` is called or the job has taken `jobMs`. */
   async hold(client: Client, job: JobOrder): Promise<{ release(): Promise<unknown> }> {
-    let [end, onEntered] = [(): void => {}, (): void => {}];
-    const ends = new Promise<void>((resolve) => (end = resolve));
-    const entered = new Promise<void>((resolve) => (onEntered = resolve));
+    const { promise: ends, resolve: end } = Promise.withResolvers<void>();
+    const { promise: entered, resolve: onEntered } = Promise.withResolvers<void>();
     const holding = this.job(client, { ...job, ends, onEntered });
     await entered;
     return { release: () => (this.setup.world.time.schedule(0, client.process, end), holding) };
@@ -343,10 +342,7 @@ function originOf(error: Error): Origin | null {
 
 /** Returns the source location that occurs most often in the list. */
 export function usualOrigin(origins: readonly (Origin | null)[]): Origin | null {
-  const groups = new Map<string, Origin[]>();
-  for (const origin of origins) {
-    const key = `${origin?.file}:${origin?.line}`;
-    if (origin !== null) groups.set(key, [...(groups.get(key) ?? []), origin]);
-  }
+  const known = origins.filter((origin) => origin !== null);
+  const groups = Map.groupBy(known, ({ file, line }) => `${file}:${line}`);
   return [...groups.values()].toSorted((a, b) => b.length - a.length)[0]?.[0] ?? null;
 }

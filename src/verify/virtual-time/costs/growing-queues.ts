@@ -63,8 +63,7 @@ export async function lateWaiter(stage: CostStage, lateMs: number): Promise<Read
   if (stage.setup.facts.keptMs > 0) return {};
   const [holder, waiter] = [await stage.start(), await stage.start()];
   const meet = async (lock: string, lateRequest: number): Promise<Reading> => {
-    let onEntered = (): void => {};
-    const entered = new Promise<void>((resolve) => (onEntered = resolve));
+    const { promise: entered, resolve: onEntered } = Promise.withResolvers<void>();
     const holding = stage.job(holder, { name: lock, jobMs: 5 * earlyMs, onEntered });
     await entered.then(() => stage.sleep(4 * earlyMs));
     stage.delayAnswer(waiter.process, lateRequest, lateMs);

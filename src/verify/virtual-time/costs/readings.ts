@@ -26,10 +26,7 @@ export function frequentCommands(sent: readonly (Sent | undefined)[]): readonly 
   const groups = new Map<string, (Origin | null)[]>();
   for (const one of sent) {
     const name = one?.words?.[0]?.toUpperCase();
-    if (one === undefined || name === undefined) continue;
-    const origins = groups.get(name) ?? [];
-    origins.push(one.origin);
-    groups.set(name, origins);
+    if (one !== undefined && name !== undefined) groups.getOrInsert(name, []).push(one.origin);
   }
   const sorted = [...groups].sort(([, a], [, b]) => b.length - a.length).slice(0, mostCommands);
   return sorted

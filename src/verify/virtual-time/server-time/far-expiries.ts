@@ -84,12 +84,11 @@ export class FarExpiries implements ServerTime {
   }
 
   #hashOf(script: string): string | null {
-    if (!this.#hashes.has(script)) {
+    return this.#hashes.getOrInsertComputed(script, () => {
       this.#noticeCode(script);
       // Loads the original too, so that `SCRIPT EXISTS` finds it.
-      this.#hashes.set(script, this.#load(script) && this.#load(timedScript(script)));
-    }
-    return this.#hashes.get(script)!;
+      return this.#load(script) && this.#load(timedScript(script));
+    });
   }
 
   #load(text: string): string | null {
@@ -124,11 +123,10 @@ export class FarExpiries implements ServerTime {
    * unchanged, so that the client gets the server's own error.
    */
   #fits(name: string, length: number): boolean {
-    if (!this.#arities.has(name)) {
-      const [, arity] = /\r\n:(-?\d+)\r\n/.exec(this.ask('COMMAND', 'INFO', name)) ?? [];
-      this.#arities.set(name, arity === undefined ? null : Number(arity));
-    }
-    const arity = this.#arities.get(name) ?? null;
+    const arity = this.#arities.getOrInsertComputed(name, () => {
+      const [, digits] = /\r\n:(-?\d+)\r\n/.exec(this.ask('COMMAND', 'INFO', name)) ?? [];
+      return digits === undefined ? null : Number(digits);
+    });
     return arity !== null && (arity < 0 ? length >= -arity : length === arity);
   }
 }
