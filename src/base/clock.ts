@@ -51,7 +51,8 @@ function afterAbout(ms: number, maxEarlyMs: number, fn: () => void): () => void 
     if (earlyMs > maxEarlyMs) timer = setTimeout(wake, Math.ceil(earlyMs));
     else fn();
   };
-  let timer = setTimeout(wake, ms);
+  // Callers compute `ms` from a deadline that may have just passed, and Node.js warns about a negative delay.
+  let timer = setTimeout(wake, Math.max(0, ms));
   return () => clearTimeout(timer);
 }
 
@@ -75,12 +76,12 @@ export function watchStalls(onStall: (fromMs: number) => void): () => void {
 }
 
 export function delay(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+  return new Promise((resolve) => setTimeout(resolve, Math.max(0, ms)));
 }
 
 /** Resolves after `ms` milliseconds. Unlike `delay`, this timer does not keep the process alive. */
 export function backgroundDelay(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms).unref());
+  return new Promise((resolve) => setTimeout(resolve, Math.max(0, ms)).unref());
 }
 
 /** Resolves in the next turn of the event loop, after all callbacks that are already waiting have run. */

@@ -351,7 +351,7 @@ export class WorkerRound {
  * between operations.
  */
 function byTimers(ending: Cancel): (ms: number) => Promise<void> {
-  return (ms) => sleepAbout(Math.max(0, ms - nowMs()), ending);
+  return (ms) => sleepAbout(ms - nowMs(), ending);
 }
 
 /** Waits until the measured time begins, so that the first request of each client is measured. */
