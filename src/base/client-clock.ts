@@ -3,8 +3,11 @@
  * thread, but not the system clock. Measurements stay correct, because lockbench takes them with the unchanged clock
  * `nowMs`.
  */
+import crypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
 import { after, nowMs, sleep } from './clock.js';
 import { replaceTemporalNow } from './temporal-now.js';
+import { randomUUIDv7 } from './uuid-v7.js';
 
 const RealDate = Date;
 const realNow = RealDate.now.bind(RealDate);
@@ -61,7 +64,10 @@ export function setClientClockRate(newRate: number): number {
 }
 
 function shift(systemMs: number): number {
-  return installed ? systemMs + offsetMs + Math.round(clientNowMs() - nowMs()) : systemMs;
+  if (!installed) return systemMs;
+  // Reads the clock only once. A stall between two readings would set the time back.
+  const driftMs = changedAt.clientMs - changedAt.realMs + (nowMs() - changedAt.realMs) * (rate - 1);
+  return systemMs + offsetMs + Math.round(driftMs);
 }
 
 function shiftedNow(): number {
@@ -69,13 +75,15 @@ function shiftedNow(): number {
 }
 
 /**
- * Replaces `Date.now` and the functions of `Temporal.Now`, without changing the time yet. Call it before the user's code
- * loads, which may keep these functions in variables.
+ * Replaces `Date.now`, `Temporal.Now` and `crypto.randomUUIDv7`, without changing the time yet. Call it before the user's
+ * code loads, which may keep these functions in variables.
  */
 export function interceptWallClock(): void {
   if (isIntercepting) return;
   isIntercepting = true;
   RealDate.now = shiftedNow;
+  Object.assign(crypto, { randomUUIDv7 });
+  syncBuiltinESMExports();
   replaceTemporalNow(shift, Object.assign);
 }
 

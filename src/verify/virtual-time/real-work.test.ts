@@ -22,6 +22,12 @@ describe('a simulated lock', () => {
     expect(said).toEqual(['started', refused]);
   });
 
+  it('may not use navigator.locks, which all simulated processes would share', async () => {
+    const code = "try { await navigator.locks.request('a', () => say('got')); } catch (error) { say(error.message); }";
+    const { said } = await new Project().run(code, { before: simulating });
+    expect(said).toEqual([expect.stringContaining('a lock that uses navigator.locks')]);
+  });
+
   it('may start no other program while it loads', async () => {
     const project = new Project('old');
     const { said } = await project.run(`${attempting} attempt('rm old');`, { before: simulating });

@@ -23,7 +23,8 @@ const queryResults = new Map<string, unknown>();
 
 /** Node.js functions that run in the thread pool and take a callback as their last argument. */
 const inThreadPool = {
-  'node:crypto': /^(pbkdf2|scrypt|hkdf|argon2|sign|verify|generateKey|generateKeyPair|generatePrime|checkPrime)$/,
+  'node:crypto':
+    /^(pbkdf2|scrypt|hkdf|argon2|sign|verify|generate(Key|KeyPair|Prime)|checkPrime|(en|de)capsulate|diffieHellman)$/,
   // Node.js 26 does not list these file operations among its active requests.
   'node:fs': /^((read|write|append)File|cp)$/,
   'node:zlib': /^(gzip|gunzip|unzip|(de|in)flate(Raw)?|(brotli|zstd)(C|Dec)ompress)$/,
@@ -136,6 +137,8 @@ export function refuseRealWork(
   });
   forbid((programs['ChildProcess'] as AnyFunction).prototype as object, /^spawn$/, 'starts other programs');
   forbid(builtin('node:worker_threads'), /^Worker$/, 'starts threads');
+  // All simulated processes would share these locks, although each real process has its own.
+  forbid(Object.getPrototypeOf(navigator.locks) as object, /^request$/, 'uses navigator.locks');
   forbid(process, /^dlopen$/, 'loads a native add-on');
   forbid(nativeLibraries, /^load$/, 'loads a native add-on');
   // The network guard blocks the connections of background timers, such as telemetry, without ending the simulation.

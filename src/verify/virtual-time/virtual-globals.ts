@@ -6,6 +6,7 @@ import { Socket, type TcpNetConnectOpts } from 'node:net';
 import { basename } from 'node:path';
 import { addAbortSignal } from 'node:stream';
 import { replaceTemporalNow, type WallClock } from '../../base/temporal-now.js';
+import { randomUUIDv7 } from '../../base/uuid-v7.js';
 import { addressIn } from '../../user-code/connections.js';
 import { ExitCall, placeIn } from '../../user-code/user-code.js';
 import { epochMs } from './network.js';
@@ -222,6 +223,7 @@ export function installRandom(
     randomBytes,
     pseudoRandomBytes: randomBytes,
     randomUUID,
+    randomUUIDv7,
     randomInt,
     randomFill,
     randomFillSync,

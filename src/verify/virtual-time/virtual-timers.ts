@@ -1,6 +1,7 @@
 /** Replaces the timers of Node.js by timers in virtual time. */
 import { AsyncResource } from 'node:async_hooks';
 import { builtin, type Functions, type Replacements } from './replacements.js';
+import { debounce, throttle } from './virtual-rate-limits.js';
 import type { SimProcess, TimedEvent, VirtualTime, WatchedTimer } from './virtual-time.js';
 
 type Callback = (...args: unknown[]) => void;
@@ -215,4 +216,5 @@ export function installTimers(globals: Replacements, time: VirtualTime): void {
     return controller.signal;
   };
   globals.replace(AbortSignal, { timeout });
+  globals.replace(builtin('node:util'), { debounce, throttle: throttle.bind(null, () => Math.floor(time.nowMs)) });
 }
