@@ -18,9 +18,9 @@ interface CommonJsModule {
 }
 
 /** For a name in `imports` or `exports` of a package.json, the error of Node.js has the missing JavaScript file. */
-function sourceOf(project: Project, name: string, parent: string, error: unknown): string | undefined {
+function sourceOf({ tsconfig }: Project, name: string, parent: string, error: unknown): string | undefined {
   const [, target] = /^(?:Cannot find module|Directory import) '(\/.*?)'(?: |$)/m.exec((error as Error).message) ?? [];
-  return resolveImport(project, name, parent) ?? (target && resolveImport(project, target, parent));
+  return resolveImport(tsconfig, name, parent) ?? (target && resolveImport(tsconfig, target, parent));
 }
 
 function resolveHook(project: Project): ResolveHookSync {

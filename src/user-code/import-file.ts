@@ -5,7 +5,7 @@ import { createRequire, registerHooks } from 'node:module';
 import { basename } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { installedPackage } from '../base/packages.js';
-import { resolve, resolved } from './resolve-hook.js';
+import { latestImport, resolve, resolved } from './resolve-hook.js';
 import { enterRevision } from './revision-folder.js';
 import { thrownOf } from './app-errors.js';
 import { ExitCall } from './user-code.js';
@@ -159,21 +159,24 @@ async function fileTypeHint(file: string, message: string): Promise<string> {
   const lowerCase = extension.toLowerCase();
   if (extension !== lowerCase)
     return `Node recognises only lowercase file extensions. Rename the file from ${extension} to ${lowerCase}.`;
-  return (
-    (await metadataHint(file)) ??
-    `Node ${process.version.slice(1)} cannot load this TypeScript file. Install tsx: npm install --save-dev tsx. Or compile the file to JavaScript.`
-  );
+  return tsxHint(file, 'Node cannot load this TypeScript file');
+}
+
+async function tsxHint(file: string, cause: string): Promise<string> {
+  return `${cause}. ${(await metadataHint(file)) ?? 'tsx supports this. Install it: npm install --save-dev tsx'}`;
 }
 
 /** Returns the reason why a file could not be imported, and a hint on how to fix it. */
 export async function explainImportError(file: string, error: unknown): Promise<Explained> {
   if (!existsSync(file)) return { reason: 'the file does not exist', hint: 'Check the path.' };
   const { code, name, message }: NodeJS.ErrnoException = error instanceof Error ? error : new Error(String(error));
-  const [, missing] = /^Cannot find (?:package|module) '([^./][^']*)'/.exec(message) ?? [];
-  if (missing !== undefined) {
-    const [, packageName] = /^((?:@[^/]+\/)?[^/]+)/.exec(missing)!;
-    return { reason: message.split('\n')[0]!, hint: `Install the package: npm install ${packageName}` };
-  }
+  const [firstLine] = message.split('\n');
+  const failed = { ...latestImport };
+  const { whyNeedsTsx } = await import('./needs-tsx.js');
+  const cause = isLoaderError(error) ? await whyNeedsTsx(file, error, failed) : null;
+  if (cause !== null) return { reason: firstLine, hint: await tsxHint(file, cause) };
+  const [, missing] = /^Cannot find (?:package|module) '((?:@[\w.-]+\/)?\w[^/']*)/.exec(message) ?? [];
+  if (missing !== undefined) return { reason: firstLine, hint: `Install the package: npm install ${missing}` };
   if (code === 'ERR_UNKNOWN_FILE_EXTENSION' || code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX')
     return { reason: message, hint: await fileTypeHint(file, message) };
   // tsx reports syntax errors as TransformError.

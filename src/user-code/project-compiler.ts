@@ -21,15 +21,19 @@ export interface Project {
 
 export const isTypeScript = (path: string): boolean => /\.([cm]?ts|tsx)$/.test(path);
 
-/** Returns the tsconfig.json of a file, or of the current folder, if it asks for decorator metadata. */
-export function tsconfigWithMetadata(file: string): TsConfigResult | null {
+/** Returns the tsconfig.json of a folder, or else of the current folder. */
+export function tsconfigOf(folder: string): TsConfigResult | null {
   try {
-    const found = getTsconfig(dirname(file)) ?? getTsconfig();
-    return found?.config.compilerOptions?.emitDecoratorMetadata === true ? found : null;
+    return getTsconfig(folder) ?? getTsconfig();
   } catch {
     // An app in JavaScript must load even if a tsconfig.json above it is broken.
     return null;
   }
+}
+
+export function tsconfigWithMetadata(file: string): TsConfigResult | null {
+  const found = tsconfigOf(dirname(file));
+  return found?.config.compilerOptions?.emitDecoratorMetadata === true ? found : null;
 }
 
 export function compilerOf({ path }: TsConfigResult): string | null {
@@ -45,9 +49,10 @@ export function isEsModule(path: string): boolean {
 }
 
 /** Returns the file that TypeScript means by an import that Node cannot resolve, such as `./app.js` or `src/app`. */
-export function resolveImport({ tsconfig }: Project, name: string, parent: string): string | undefined {
+export function resolveImport(tsconfig: TsConfigResult | null, name: string, parent: string): string | undefined {
   if (parent.includes('/node_modules/') && !name.startsWith('/')) return undefined;
-  const bases = /^[./]/.test(name) ? [resolve(dirname(parent), name)] : (createPathsMatcher(tsconfig)?.(name) ?? []);
+  const aliases = tsconfig && createPathsMatcher(tsconfig);
+  const bases = /^[./]/.test(name) ? [resolve(dirname(parent), name)] : (aliases?.(name) ?? []);
   const endings = ['', '.ts', '.tsx', '.js', '/index.ts', '/index.js'];
   return bases
     .flatMap((base) => [base.replace(/\.([cm]?)js$/, '.$1ts'), ...endings.map((ending) => base + ending)])

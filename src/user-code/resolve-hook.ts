@@ -12,6 +12,8 @@ const index = new URL('../index.js', import.meta.url).href;
 
 /** What the hook has seen so far. `standIns` has the imports that it has taken from lockbench's installation. */
 export const resolved = { hasTypeScript: false, standIns: new Set<string>() };
+/** Node.js reads each module right after resolving it, so a syntax error is in `url`. That is empty if nothing was found. */
+export const latestImport = { name: '', parentUrl: '', url: '' };
 
 /** Resolves a package from lockbench's installation. Null if it is not there either. */
 function findStandIn(...[name, context, next]: Parameters<ResolveHookSync>): ResolveFnOutput | null {
@@ -41,8 +43,10 @@ const find: ResolveHookSync = (name, context, next) => {
 
 export const resolve: ResolveHookSync = (name, context, next) => {
   if (name === 'lockbench') return { url: index, shortCircuit: true };
+  Object.assign(latestImport, { name, parentUrl: context.parentURL ?? '', url: '' });
   if (!context.conditions.includes('import')) return next(name, context);
   const found = find(name, context, next);
+  latestImport.url = found.url;
   resolved.hasTypeScript ||= /^file:[^?]*\.[cm]?ts(\?|$)/.test(found.url);
   const [copy] = /\?copy=\d+$/.exec(context.parentURL ?? '') ?? [];
   const isOwn = /^file:[^?]*$/.test(found.url) && !isShared(found.url);
