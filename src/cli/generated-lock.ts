@@ -17,7 +17,7 @@ export type Design = keyof typeof testOptions;
 export interface Code {
   readonly lock: string;
   readonly test: string;
-  /** The npm packages that the generated lock and its test need. */
+  /** The npm packages that the generated lock and its test need, without a test runner. */
   readonly packages: readonly string[];
   readonly options: (typeof testOptions)[Design];
 }
@@ -68,6 +68,7 @@ export function codeLike(
   file: string,
   installed: ReadonlySet<string>,
   { retryMs, waitMs }: CodeSettings = {},
+  allowsTsImports = false,
 ): Code {
   const readPart = file.endsWith('js') ? readCompiled : read;
   const options = testOptions[design];
@@ -92,11 +93,13 @@ export function codeLike(
       String(retryMs ?? (design === 'single-fair' ? fairRetryMs : usual)),
     )
     .replace(/(?<=\bwaitMs = )[\d_]+/, (usual) => String(waitMs ?? usual));
+  const test = isRedis ? redisTestOf(testOptions[design], hasVitest) : testOf(options, hasVitest);
+  const imported = `./${allowsTsImports ? basename(file) : basename(file).replace(/ts$/, 'js')}`;
   return {
     // The reference declares `cause` of errors for projects whose target is older than ES2022.
     lock: `${title}/// <reference lib="es2022.error" />\n${imports.join('\n')}\n\n${body}`.replace(/\n{3,}/g, '\n\n'),
-    test: isRedis ? redisTestOf(file, testOptions[design], hasVitest) : testOf(file, options, hasVitest),
-    packages: [client, ...(isRedis ? [] : ['@types/pg']), '@types/node', 'tsx'],
+    test: test.replace(/'\.\/[a-z-]+\.([jt])s'/g, (_, letter) => JSON.stringify(letter === 't' ? file : imported)),
+    packages: [client, ...(isRedis ? [] : ['@types/pg']), '@types/node'],
     options,
   };
 }
@@ -106,7 +109,7 @@ export function forIoredis4(lock: string): string {
   return lock.replace('import { Redis }', 'import Redis').replace('redis.call(command', 'redis.send_command(command');
 }
 
-function redisTestOf(file: string, options: NonNullable<Code['options']>, hasVitest: boolean): string {
+function redisTestOf(options: NonNullable<Code['options']>, hasVitest: boolean): string {
   const fields = Object.entries(options).map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
   // Sentinel does not run in virtual time, so a real run with failovers replaces `simulate`.
   const faultTest = (search: string): string => ('topology' in options ? `${read('failover-test')}\n` : search);
@@ -114,20 +117,14 @@ function redisTestOf(file: string, options: NonNullable<Code['options']>, hasVit
     .replace(/\/\/ Starts its own Redis[^]*?(?=\/\/ The other tests)/, faultTest)
     .replace("{ afterAll, test } from 'vitest'", hasVitest ? '$&' : "{ after as afterAll, test } from 'node:test'")
     .replaceAll('REDIS_URL', options.env.replace(/,.*/, ''))
-    .replace(/\{ env: .*? \}/, `{ ${fields.join(', ').replaceAll('"', "'")} }`)
-    .replace(/'\.\/with-lock\.([jt])s'/g, (_, letter) =>
-      JSON.stringify(letter === 't' ? file : `./${basename(file).replace(/ts$/, 'js')}`),
-    );
+    .replace(/\{ env: .*? \}/, `{ ${fields.join(', ').replaceAll('"', "'")} }`);
 }
 
-function testOf(file: string, options: Code['options'], hasVitest: boolean): string {
+function testOf(options: Code['options'], hasVitest: boolean): string {
   const shared = read('transaction-test').replace(/^import .*\r?\n/gm, '');
   const hooks = hasVitest ? "{ afterAll as after, beforeAll as before, test } from 'vitest'" : '$&';
   return read(options === null ? 'unique-key-test' : 'postgres-lease-test')
     .replace('// transaction-test.ts', () => shared.trim())
     .replace(/^export |^\/\/ oxlint-.*\r?\n/gm, '')
-    .replace("{ after, before, test } from 'node:test'", hooks)
-    .replace(/'\.\/[a-z-]+\.([jt])s'/g, (_, letter) =>
-      JSON.stringify(letter === 't' ? file : `./${basename(file).replace(/ts$/, 'js')}`),
-    );
+    .replace("{ after, before, test } from 'node:test'", hooks);
 }

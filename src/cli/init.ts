@@ -7,6 +7,7 @@ import { readTextFile } from '../base/small-file.js';
 import { printable } from '../base/terminal-text.js';
 import { parseDurationMs } from '../base/units.js';
 import { sourceTexts } from '../rules/lock-sources.js';
+import { isEsModule, tsconfigOf } from '../user-code/project-compiler.js';
 import { parsedOption, type Args } from './args.js';
 import { codeLike, forIoredis4, isDesign, type CodeSettings, type Design } from './generated-lock.js';
 import { writeNewFile } from './new-file.js';
@@ -117,19 +118,23 @@ function writeCode(file: string, design: Design, settings: CodeSettings): string
   refuseExisting(file, testFile);
   const versions = packagesAbove(dirname(resolve(file)));
   const installed = new Set(Object.keys(versions));
-  const { lock, test, packages, options } = codeLike(design, pathOf(file), installed, settings);
+  const compiler = tsconfigOf(dirname(resolve(file)))?.config.compilerOptions ?? {};
+  const allowsTsImports = compiler.allowImportingTsExtensions ?? compiler.rewriteRelativeImportExtensions ?? false;
+  const needsTsx = !allowsTsImports || !isEsModule(resolve(file));
+  const { lock, test, packages, options } = codeLike(design, pathOf(file), installed, settings, allowsTsImports);
   // After ioredis 4, TypeScript refuses to construct the default export in an ES module.
   const isIoredis4 = /^\D*4\b/.test(String(versions['ioredis']));
   writeNewFile(file, isIoredis4 ? forIoredis4(lock) : lock);
   writeNewFile(testFile, test);
-  const missing = packages.filter((name) => !installed.has(name));
+  const runner = needsTsx ? 'npx tsx --test' : 'node --test';
+  const missing = [...packages, ...(needsTsx ? ['tsx'] : [])].filter((name) => !installed.has(name));
   const words = Object.entries(options ?? {}).map(([name, value]) => `--${name} ${value}`);
   const commands = [
     ...missing.flatMap((name) => (name === packages[0] ? `npm install ${name}` : [])),
     ...(missing.some((name) => name !== packages[0])
       ? [`npm install --save-dev ${missing.filter((name) => name !== packages[0]).join(' ')}`]
       : []),
-    `${options === null ? 'DATABASE_URL=postgres://localhost/test ' : ''}npx ${installed.has('vitest') ? 'vitest run' : 'tsx --test'} ${shellQuoted(testFile)}`,
+    `${options === null ? 'DATABASE_URL=postgres://localhost/test ' : ''}${installed.has('vitest') ? 'npx vitest run' : runner} ${shellQuoted(testFile)}`,
     ...(options === null ? [] : [commandLine(`${shellQuoted(pathOf(file))} ${words.join(' ')}`)]),
   ];
   const note =

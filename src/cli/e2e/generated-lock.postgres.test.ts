@@ -15,13 +15,15 @@ afterAll(removeTempFolders);
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 
 /** Returns the folder of a project that has `client`, lockbench, and the files of the design. */
-async function projectWith(design: string, client: string): Promise<string> {
+async function projectWith(design: string, client: string, allowsTsImports = false): Promise<string> {
   const outer = makeTempFolder();
   const room = join(outer, 'app');
   mkdirSync(join(room, 'node_modules'), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(outer, 'node_modules'));
   symlinkSync(root, join(room, 'node_modules', 'lockbench'));
   writeFileSync(join(room, 'package.json'), JSON.stringify({ type: 'module', dependencies: { [client]: '*' } }));
+  if (allowsTsImports)
+    writeFileSync(join(room, 'tsconfig.json'), '{ "compilerOptions": { "allowImportingTsExtensions": true } }');
   const { code, err } = await bench(['init', 'lock.ts', '--like', design], { room }).ended;
   expect(code, err).toBe(0);
   expect(readFileSync(join(room, 'lock.ts'), 'utf8')).toContain(`from '${client}'`);
@@ -32,7 +34,11 @@ async function projectWith(design: string, client: string): Promise<string> {
 function run(cwd: string, command: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
   const [program, ...words] = command.split(' ');
   const options = { cwd, env: { ...process.env, REDIS_URL: '', REDIS_URLS: '', REDIS_SENTINELS: '', ...env } };
-  return promisify(execFile)(join(root, 'node_modules', '.bin', program!), words, options).then(
+  return promisify(execFile)(
+    program === 'node' ? process.execPath : join(root, 'node_modules', '.bin', program!),
+    words,
+    options,
+  ).then(
     ({ stdout }) => stdout,
     (error: Error & { stdout: string }) => `${error.message}${error.stdout}`,
   );
@@ -59,6 +65,10 @@ eachCase(
   },
   { timeout: 660_000 },
 );
+
+it('the test runs without tsx if the project allows .ts imports', { tags: ['long'], timeout: 660_000 }, async () => {
+  expect(await run(await projectWith('single', 'ioredis', true), 'node --test lock.test.ts')).toMatch(passes);
+});
 
 const lateWrite = `import { close, fenced, setup, withLock } from './lock.js';
 await setup();
