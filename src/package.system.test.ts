@@ -93,7 +93,7 @@ for (const { strategy, grants } of result.runs) console.log(strategy, grants);
 }
 
 function loadsInJest(folder: string): void {
-  run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', 'jest@30.3.0'], folder);
+  run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', 'jest@30.5.2'], folder);
   writeFileSync(
     join(folder, 'mail.calls.cjs'),
     "module.exports = { calls: { [process.env.CALL]: () => require('lockbench').effect('mail') } };",
