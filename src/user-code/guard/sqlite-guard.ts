@@ -25,9 +25,9 @@ function changesOfDatabase(path: string): Changes {
   return { harmed: paths.map((one) => ({ verb: 'overwrite', path: one })), created: paths };
 }
 
-function copyOf(path: string): string {
-  const known = withStandIns('open', [path]);
-  if (known !== null) return String(known[0]);
+const knownCopyOf = (path: string): string | undefined => withStandIns('open', [path])?.[0] as string | undefined;
+
+function newCopyOf(path: string): string {
   const copy = standInFor(path, true);
   for (const ending of logEndings) if (fs.existsSync(path + ending)) fs.copyFileSync(path + ending, copy + ending);
   return copy;
@@ -40,8 +40,8 @@ function redirect(given: unknown, isReadOnly: boolean, rules: FileRules): unknow
   const [, inUri, query = ''] = /^file:(?:\/\/[^/]*)?([^?#]*)(\?[^#]*)?/.exec(name) ?? [];
   const path = targetPath(inUri === undefined ? name : decodeURIComponent(inUri));
   let opened = path;
-  if (isReadOnly) opened = String(withStandIns('open', [path])?.[0] ?? path);
-  else if (mustKeep(path, rules)) opened = copyOf(path);
+  if (isReadOnly) opened = knownCopyOf(path) ?? path;
+  else if (mustKeep(path, rules)) opened = knownCopyOf(path) ?? newCopyOf(path);
   else check(changesOfDatabase(path), rules);
   return opened === path ? given : `file:${opened.split('/').map(encodeURIComponent).join('/')}${query}`;
 }
