@@ -62,7 +62,8 @@ it('lets any code append to an older file, and do anything with a file of its ow
       await fsp.writeFile('new', '1'); await fsp.writeFile('new', '2'); await fsp.rename('new', 'newer');
       await fsp.rm('missing', { force: true }); fs.writeFileSync('/dev/null', '');
       const byCallback = await new Promise((go) => fs.mkstemp('c', (_, file) => go(file)));
-      for (const { path } of [fs.mkstempSync('a'), await fsp.mkstemp('b'), byCallback]) fs.rmSync(path);
+      const byPromise = await fsp.mkstemp('b'); await byPromise.handle.close();
+      for (const { path } of [fs.mkstempSync('a'), byPromise, byCallback]) fs.rmSync(path);
       const folder = await fsp.mkdtemp('tmp');
       fs.writeFileSync(folder + '/a', ''); fs.symlinkSync('a', folder + '/b'); fs.renameSync(folder, 'moved');
       await fsp.rm('moved', { recursive: true });
