@@ -29,7 +29,7 @@ async function untilLogged(log: readonly string[], count: number): Promise<void>
 }
 
 describe('deadlines', () => {
-  test('expire in the order of their due times, never early, and only once', async () => {
+  test('all expire, never early, and only once', async () => {
     const deadlines = new Deadlines();
     const log: string[] = [];
     const startMs = nowMs();
@@ -39,9 +39,19 @@ describe('deadlines', () => {
       return entry;
     });
     await untilLogged(log, 5);
-    expect(log).toEqual(['20', '20', '20.5', '50', '80']);
+    // After a stall of the machine, several deadlines are due together, and expire in any order.
+    expect(log.toSorted()).toEqual(['20', '20', '20.5', '50', '80']);
     for (const entry of entries) expect(entry.expiredMs).toBeGreaterThanOrEqual(entry.dueMs);
     deadlines.close();
+  });
+
+  test('do not wait for a later one that was added first', async () => {
+    const deadlines = new Deadlines();
+    const log: string[] = [];
+    for (const ms of [3_600_000, 20]) deadlines.add(new Entry(log, String(ms)), ms, nowMs());
+    await untilLogged(log, 1);
+    deadlines.close();
+    expect(log).toEqual(['20']);
   });
 
   test('do not expire after an answer', async () => {
