@@ -16,6 +16,7 @@ import type { Page, Reporter } from '../reports/shared/page.js';
 import type { Args } from './args.js';
 import { isStoredResult, whyKept } from './kept-files.js';
 import { formatNamed, formatOfFile, reportHint, splitReport, unusedPath } from './report-files.js';
+import { replaceReport } from './replace-report.js';
 import { terminalStyle, print, write } from './terminal.js';
 import { readSource } from '../reports/shared/code-frame.js';
 import { statusLines } from '../reports/shared/status.js';
@@ -134,7 +135,7 @@ function writeReport({ reporter, path }: ReportFile, page: Page, onNote: (text: 
   try {
     const text = reporter.render(page, fileStyle);
     makeFolder(dirname(path));
-    writeWholeFile(path, text);
+    replaceReport(path, text);
     return true;
   } catch (error) {
     onNote(`the report ${reporter.name} could not be written to ${path}: ${(error as Error).message}`);

@@ -92,10 +92,14 @@ export function startBackups(startedMs = realNowMs() + 1): BackupRun {
 }
 
 /** Names the changed files. Call it after the user's code has ended. */
-export function finishBackups(run: BackupRun, isSeen = true): void {
+export function finishBackups(
+  run: BackupRun,
+  isSeen = true,
+  title = 'your code changed files that existed before this run:',
+): void {
   openRuns.delete(run);
   const lines = run.folders.flatMap((folder) => closeBackupFolder(folder, isSeen));
-  notify('your code changed files that existed before this run:', lines, isSeen);
+  notify(title, lines, isSeen);
   if (openRuns.size > 0) return;
   process.off('exit', finishOpenRuns);
   for (const signal of signals) process.off(signal, finishOnSignal);

@@ -53,7 +53,7 @@ function namesIn(folder: string): string[] {
   }
 }
 
-class BackupWriter {
+export class BackupWriter {
   #folder: OpenFolder | null = null;
   #usedBytes = 0;
   readonly #moves: Move[] = [];
