@@ -80,6 +80,8 @@ it.each([
   ['ldd $(rm old)', false],
   ['ldd `rm old`', false],
   ['tsc-clean', false],
+  ['ESBUILD_BINARY_PATH=./node_modules/.bin/esbuild touch marker', false],
+  ['./node_modules/.bin/esbuild app.ts', true],
   ['truncate -s 0 old', false],
 ])('%j is harmless: %s', (command, expected) => {
   expect(isHarmless(command)).toBe(expected);

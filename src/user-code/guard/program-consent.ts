@@ -12,7 +12,7 @@ import { isLoading } from './actor.js';
 
 /** Compilers, and the read-only queries that common packages make when they are imported. */
 const harmlessCommand =
-  /^(\S*\/)?((npx )?(tsc|tsgo|esbuild|swc)|git (-C \S+ |--no-pager )*(rev-parse|describe|log)|ldd|getconf|uname|which|true)( |$)/;
+  /^([^\s=]*\/)?((npx )?(tsc|tsgo|esbuild|swc)|git (-C \S+ |--no-pager )*(rev-parse|describe|log)|ldd|getconf|uname|which|true)( |$)/;
 const harmlessRedirection = /\d?>\s*(&\d|\/dev\/null)/g;
 /** Matches a quoted text in which the shell runs nothing. */
 const plainText = /'[^']*'|"[^"$`\\]*"/g;
