@@ -46,6 +46,12 @@ export async function createPlan(args: Args, defaults: RawOptions = {}): Promise
   const given = givenOptions(args);
   const isStored = given['plan'] !== undefined;
   const planned = await (isStored ? chooseStored(given, textOption(given, 'plan')) : chooseNew(args, given, defaults));
+  if (args['allow-other-servers'] === true && planned.plan.strategies.some(({ calls }) => calls !== undefined))
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      'an application test may use only the servers that lockbench starts',
+      'Remove --allow-other-servers.',
+    );
   await refuseBeforeContact(planned.plan);
   if (planned.plan.machines !== undefined)
     (await import('../measure/machines/coordinator.js')).coordinatorEndpoint(textOption(given, 'join'), process.env);

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
+import { createPlan } from '../cli/make-plan.js';
 import { makeTempFolder, removeTempFolders } from '../cli/testing.js';
 import type { Plan } from '../contract/index.js';
 import { catalogueFor } from './catalogue.js';
@@ -67,4 +68,10 @@ it('repeats a stored comparison, also a step of --rate max that has only one fil
   for (const stored of [plan, { ...plan, strategies: plan.strategies.slice(1) }])
     expect(restorePlan(stored, await catalogueFor(storedOptions(stored), true))).toEqual(stored);
   expect(plan.strategies[0].accepted).toEqual(['race:sell']);
+});
+
+it('refuses --allow-other-servers before anything runs', async () => {
+  const strategy = join(folder, 'other.calls.mjs');
+  writeFileSync(strategy, '');
+  await expect(createPlan({ _: [], strategy, 'allow-other-servers': true })).rejects.toThrow('only the servers that');
 });
