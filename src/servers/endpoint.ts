@@ -13,6 +13,8 @@ export interface NodeEndpoint extends Endpoint {
   readonly database?: string;
   /** When to use TLS. Used only by PostgreSQL. Default: only if `tls` is true */
   readonly sslMode?: SslMode;
+  /** The file with the authorities that may sign PostgreSQL's certificate. Default: those that Node.js trusts */
+  readonly sslRootCert?: string;
   /**
    * True if clients share PostgreSQL sessions through a connection pooler, such as PgBouncer in transaction mode.
    * Clients must then not change session settings. Default: false

@@ -1,4 +1,5 @@
 /** Opens connections to PostgreSQL, directly or through a connection pooler such as PgBouncer. */
+import { readFileSync } from 'node:fs';
 import { TLSSocket, type ConnectionOptions } from 'node:tls';
 import { Client, type QueryConfig } from 'pg';
 import { yieldTurn } from '../../base/clock.js';
@@ -24,7 +25,7 @@ const tlsAttempts: Readonly<Record<SslMode, readonly (ConnectionOptions | false)
 const hints = [
   [
     /certificate|altnames/i,
-    'Set NODE_EXTRA_CA_CERTS to the file with the CA certificate of the server, such as /path/to/ca.pem. Or use sslmode=require, which does not check the certificate.',
+    'Set PGSSLROOTCERT to the file with the CA certificate of the server, such as /path/to/ca.pem. Or use sslmode=no-verify, which does not check the certificate.',
   ],
   [/not support SSL/, 'The address or PGSSLMODE asks for TLS. To connect without it, use ?sslmode=disable.'],
   [/no encryption/, 'Add ?sslmode=require to the address, because this server expects TLS.'],
@@ -44,8 +45,12 @@ const hints = [
  */
 export async function openConnection(endpoint: NodeEndpoint, limitMs: number, clientName: string): Promise<Client> {
   const reasons = new Set<string>();
+  const authority = endpoint.sslRootCert === undefined ? {} : { ca: readFileSync(endpoint.sslRootCert) };
   for (const ssl of tlsAttempts[endpoint.sslMode ?? (endpoint.tls ? 'require' : 'disable')]) {
-    const client = new Client({ ...connectionConfig(endpoint, limitMs, clientName), ssl });
+    const client = new Client({
+      ...connectionConfig(endpoint, limitMs, clientName),
+      ssl: ssl && { ...ssl, ...authority },
+    });
     // Without a listener for 'error', Node would end this process when the connection fails.
     client.on('error', () => {});
     try {

@@ -1,7 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { delay } from '../../base/clock.js';
 import type { SslMode } from '../../servers/endpoint.js';
@@ -76,7 +77,18 @@ describe.skipIf(!runsPostgres || !hasOpenssl)(`sslmode${skipped || ' (skipped wi
   });
 
   it('verify-full refuses an unknown certificate, with advice how to trust it', async () => {
-    await expect(connect('verify-full')).rejects.toMatchObject({ hint: expect.stringMatching(/NODE_EXTRA_CA_CERTS/) });
+    await expect(connect('verify-full')).rejects.toMatchObject({ hint: expect.stringMatching(/PGSSLROOTCERT/) });
+  });
+
+  it('checks the authority that sslrootcert names, even with require', async () => {
+    const other = join(dir, 'other.crt');
+    writeFileSync(other, rootCertificates[0]!);
+    const open = async (file: string): Promise<void> => {
+      const url = `${serverUrl(own.servers.endpoints[0], 'postgres')}?sslmode=require&sslrootcert=${file}`;
+      closeConnection(await openConnection(addressesOf({ postgres: url }).postgres![0]!, longMs, 'test'));
+    };
+    await open(certificate);
+    await expect(open(other)).rejects.toThrow('self-signed certificate');
   });
 
   it('verify-ca accepts any host name, and an IP address causes no warning', () => {

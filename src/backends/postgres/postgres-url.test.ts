@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { serverUrl } from '../registry.js';
 import { readPostgresUrl } from './postgres-url.js';
 
 it.each([
@@ -45,4 +47,22 @@ it.each([
   const read = readPostgresUrl(text, {});
   expect(read).toHaveProperty('problem', expect.stringMatching(words));
   expect(JSON.stringify(read)).not.toContain('topsecret');
+});
+
+it.each([
+  ['require', import.meta.filename, { sslMode: 'verify-ca', sslRootCert: import.meta.filename }],
+  ['verify-full', import.meta.filename, { sslMode: 'verify-full', sslRootCert: import.meta.filename }],
+  ['no-verify', 'missing.pem', { sslMode: 'no-verify' }],
+  ['', 'system', { sslMode: 'verify-full' }],
+])('reads PGSSLROOTCERT with the mode %j', (PGSSLMODE, PGSSLROOTCERT, expected) => {
+  const endpoint = { host: 'h', port: 5432, tls: true, ...expected };
+  expect(readPostgresUrl('h', { PGSSLMODE, PGSSLROOTCERT })).toEqual({ endpoints: [endpoint] });
+  // The user's lock gets the same settings in its address.
+  expect(readPostgresUrl(serverUrl(endpoint as NodeEndpoint, 'postgres'), {})).toMatchObject({ endpoints: [endpoint] });
+});
+
+it('refuses an authority whose file is missing', () => {
+  expect(readPostgresUrl('h/?sslmode=require&sslrootcert=missing.pem', {})).toEqual({
+    problem: expect.stringContaining('missing.pem, which does not exist'),
+  });
 });

@@ -10,9 +10,10 @@ export default {
   generalVariableNames: /DATABASE|(^|_)DB_(URL|URI|DSN|HOST|CONNECTION)/i,
   ownLockTopologies: ['single', 'replicated'],
   clientLimits,
-  url({ tls, username = 'postgres', password, database = 'postgres', sslMode = 'require' }, hostAndPort) {
+  url({ tls, username = 'postgres', password, database = 'postgres', sslMode = 'require', sslRootCert }, hostAndPort) {
     const login = `${encodeURIComponent(username)}${password === undefined ? '' : `:${encodeURIComponent(password)}`}`;
-    return `postgres://${login}@${hostAndPort}/${encodeURIComponent(database)}${tls ? `?sslmode=${sslMode}` : ''}`;
+    const authority = sslRootCert === undefined ? '' : `&sslrootcert=${encodeURIComponent(sslRootCert)}`;
+    return `postgres://${login}@${hostAndPort}/${encodeURIComponent(database)}${tls ? `?sslmode=${sslMode}${authority}` : ''}`;
   },
   parseAddresses: (text) => readPostgresUrl(text, process.env),
   servers: async () => (await import('./postgres-servers.js')).postgresServers,

@@ -4,7 +4,11 @@ import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Installation } from '../../servers/install/installation.js';
 import type { ClientOpener } from './client.js';
 
-export type ServerAddress = LibraryEndpoint & { readonly database?: string; readonly sslMode?: string };
+export type ServerAddress = LibraryEndpoint & {
+  readonly database?: string;
+  readonly sslMode?: string;
+  readonly sslRootCert?: string;
+};
 
 export type ParsedAddresses = { readonly endpoints: readonly NodeEndpoint[] } | { readonly problem: string };
 
