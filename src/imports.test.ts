@@ -67,7 +67,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/measure/compare': ['src/servers', 'src/backends', 'src/measure', 'src/verify'],
   'src/verify/checks': [],
   'src/verify/test-cases': [],
-  'src/verify/findings': ['src/verify/test-cases'],
+  // A trace words commands and replies as a benchmark does.
+  'src/verify/findings': ['src/backends/shared', 'src/backends/redis/redis-conversation.ts', 'src/verify/test-cases'],
   'src/verify/virtual-time': ['src/servers', 'src/backends', 'src/verify/test-cases', 'src/verify/findings'],
   'src/verify/real-time': [
     'src/servers',
@@ -90,6 +91,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/backends',
     'src/verify/findings/words.ts',
     'src/verify/findings/explanation.ts',
+    'src/verify/test-cases/test-case.ts',
     'src/verify/virtual-time',
   ],
   'src/verify/conform': ['src/servers', 'src/backends', 'src/faults', 'src/verify/own-lock'],

@@ -1,4 +1,5 @@
 /** Groups messages that differ only in tokens and numbers. */
+import { shortened } from './words.js';
 
 const uuid = /\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/gi;
 /** Matches eight or more letters and digits with at least one of each, or a longer ID that also has `-` or `_`. */
@@ -23,7 +24,7 @@ export function withoutTokens(message: string): string {
     .replace(token, (found) => (duration.test(found) ? found : 'TOKEN'))
     .replace(mixedCaseToken, 'TOKEN')
     .trimEnd();
-  return masked.length > longestMessage ? `${masked.slice(0, longestMessage)}…` : masked;
+  return shortened(masked, longestMessage);
 }
 
 /** Returns the same text for all messages of one kind. */

@@ -90,6 +90,12 @@ export function hideSecrets(text: string, env: NodeJS.ProcessEnv = process.env):
   return hideAll(text, allSpellings(env));
 }
 
+/** Returns a faster `hideSecrets` for many texts, which knows only the secrets that exist at its first call. */
+export function secretMasker(): (text: string) => string {
+  let secrets: readonly string[] | undefined;
+  return (text) => hideAll(text, (secrets ??= allSpellings(process.env)));
+}
+
 function hideAll(text: string, secrets: readonly string[]): string {
   let masked = text;
   for (const secret of secrets) masked = hideWhole(masked, secret);

@@ -12,6 +12,9 @@ export function firstFew(items: readonly string[], most = 5): readonly string[] 
   return items.length > most ? [...items.slice(0, most), `${items.length - most} more`] : items;
 }
 
+export const shortened = (text: string, length: number): string =>
+  text.length > length ? `${text.slice(0, length)}…` : text;
+
 export function plural(count: number, one: string, many = `${one}s`): string {
   return count === 1 ? one : many;
 }

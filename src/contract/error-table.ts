@@ -16,7 +16,7 @@ export interface ErrorKind {
   readonly source: ErrorSource;
   /** `acquire`, `release`, `extend`, `job`, or the name of an application's call. Null if unknown. */
   readonly during: string | null;
-  /** The message without passwords. `KEY`, `TOKEN` and `N` stand for the parts that vary. */
+  /** The message without passwords and quoted values. `KEY`, `TOKEN` and `N` stand for the parts that vary. */
   readonly message: string;
   /** The innermost line of the user's code, such as "lock.ts:21". Missing if the error has no such line. */
   readonly place?: string;

@@ -1,6 +1,6 @@
 /** The last activity of the clients, in a measurement in which the lock had stopped making progress. */
 
-/** A command of the user's lock. `KEY` and `TOKEN` stand for lock names and random IDs. */
+/** A command of the user's lock. `KEY` is a lock name, and `?` a hidden value. */
 export interface SeenCommand {
   readonly command: string;
   readonly reply: string;

@@ -79,7 +79,7 @@ export interface LockFinding {
   readonly cure?: LockFix;
   /** A measured duration in ms, such as how long the lock stayed blocked. Missing if the problem has no duration. */
   readonly ms?: number;
-  /** The command that caused the problem, with its reply, such as "del the-lock → 1". Missing if there is none. */
+  /** The command that caused the problem, with its reply, such as "DEL the-lock → 1". Missing if there is none. */
   readonly command?: string;
   /** The line of the user's code that sent `command`, such as "lock.mjs:14". Missing if unknown. */
   readonly place?: string;
@@ -172,7 +172,10 @@ export interface LockTest {
   readonly replicaWait?: ReplicaWait;
   /** Number of the Redis database that the lock selects. Default: 0 */
   readonly database?: number;
-  /** The prefix and suffix that the lock adds to a lock name to form its Redis key. Null if there is no such key. */
+  /**
+   * The prefix and suffix that the lock adds to a lock name to form its Redis key. Null if there is no such key. Like
+   * `standingSuffixes`, they can contain placeholders.
+   */
   readonly keyParts: readonly [before: string, after: string] | null;
   /**
    * Suffixes of the Redis keys that remain after a release, such as counters for fencing tokens. An empty string means

@@ -1,4 +1,4 @@
-/** The traffic of a user's lock in a benchmark. `KEY` and `TOKEN` stand for lock names and random IDs. */
+/** The traffic of a user's lock in a benchmark. `KEY` is a lock name, and `<1>` or `?` a hidden value. */
 
 /** The commands of one kind that were sent during the measurement. Large counts are estimated from a sample. */
 export interface CommandKind {

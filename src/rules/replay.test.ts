@@ -40,7 +40,14 @@ describe('the part', () => {
     const file = fileOf([0, 1], 'ab');
     const keys = ['password=one', `redis://me:${'x'.repeat(300)}@db`, 'password=two'];
     const chosen = chooseReplay({ ...file, traffic: { ...file.traffic, keys, atMs: Float64Array.of(0, 1, 2) } });
-    expect([chosen.keys, chosen.replay.keyNames]).toEqual([3, ['password=***', 'redis://me:***@db', 'password=***']]);
+    expect([chosen.keys, chosen.replay.keyNames]).toEqual([3, ['<1>***', 'redis://me:<2>', '<1>***']]);
+  });
+
+  it('keeps the plain words of its keys, and no address, phone number or session', () => {
+    const file = fileOf([0, 1], 'ab');
+    const keys = ['evt_1001', 'u:ann@example.com', 'u:bob@example.com', '+491701234567', 'sess_9f8a7b6c5d'];
+    const { replay } = chooseReplay({ ...file, traffic: { ...file.traffic, keys, atMs: new Float64Array(5) } });
+    expect(replay.keyNames).toEqual(['evt_1001', 'u:<1>', 'u:<2>', '<3>', 'sess_<4>']);
   });
 
   it('masks all keys of a column whose name suggests a secret', () => {

@@ -1,5 +1,6 @@
 /** Chooses the part of a recorded file that `--load FILE` replays, and computes when its requests start. */
-import { hideSecrets, maskIfSecret } from '../base/passwords.js';
+import { shownNames } from '../base/outside-data.js';
+import { maskIfSecret } from '../base/passwords.js';
 import { formatCount } from '../base/units.js';
 import { sum } from '../base/sum.js';
 import type { Hold, Plan, Replay, ReplayedRequests, RunResult } from '../contract/index.js';
@@ -29,7 +30,6 @@ export const defaultPartMs = 60_000;
 export const simulatedReplay = { seeds: 3, processes: 8, mostCommands: 200_000 } as const;
 export const tooManyCommands = (most: number): string => `the load needs more than ${formatCount(most)} commands`;
 const namedKeys = 5;
-const mostNameCharacters = 200;
 /** Simultaneous requests start this many ms apart. That is more than the rounding error of a clock reading. */
 const leastGapMs = 1e-4;
 /** However fast a replay is, it is measured for this many ms. */
@@ -112,9 +112,7 @@ export function chooseReplay({ file, sha256, traffic }: TrafficFile, partMs = de
     speed: 1,
     hasDurations: jobsMs !== undefined,
     busiestKeyShare: busiestKeyShare(keys, names.length, jobsMs),
-    keyNames: names
-      .slice(0, namedKeys)
-      .map((name) => maskIfSecret(source.columns[1] ?? '', hideSecrets(name).slice(0, mostNameCharacters))),
+    keyNames: shownNames(names.slice(0, namedKeys)).map((name) => maskIfSecret(source.columns[1] ?? '', name)),
   };
   return { replay, keys: names.length, hold: jobsMs === undefined ? null : holdOf(jobsMs) };
 }

@@ -3,6 +3,7 @@ import { basename, join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { LockbenchError } from '../contract/index.js';
 import { hideSecrets } from '../base/passwords.js';
+import { shownError, type Supplied } from '../base/outside-data.js';
 import { originalPlace } from './source-maps.js';
 
 /** A line of the user's code. */
@@ -126,12 +127,15 @@ export function packagesIn({ stack = '' }: Error): readonly string[] {
   return [...new Set(lines.flatMap((line) => /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(line)?.[1] ?? []))];
 }
 
-/** The fields are computed when they are read, because a search sees thousands of errors and shows only a few. */
-export function errorOf(error: unknown): LockError {
+/**
+ * The fields are computed when they are read, because a search sees thousands of errors and shows only a few.
+ * @param supplied Set for the error of a call, which loses its quoted values. An error of loading quotes only code.
+ */
+export function errorOf(error: unknown, supplied?: Supplied): LockError {
   const text = error instanceof LockbenchError ? error.message : String(error);
   return {
     get text() {
-      return hideSecrets(text);
+      return supplied === undefined ? hideSecrets(text) : shownError(text.replaceAll(/\s+/g, ' '), supplied);
     },
     get place() {
       return placeIn(error);

@@ -2,9 +2,10 @@ import { once } from 'node:events';
 import http2 from 'node:http2';
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket, type AddressInfo } from 'node:net';
+import { renderer } from '../../base/outside-data.js';
 import { expect, it, onTestFinished } from 'vitest';
 import { LockTraffic } from '../lock-traffic.js';
-import { commandText, replyText } from '../shared/exchange-text.js';
+import { exchangeTexts } from '../shared/exchange-text.js';
 import { createRequest, deleteRequest, leaseMessage, paths, rangeRequest, watchMessage } from './etcd-messages.js';
 import { framed } from './grpc.js';
 import { encode } from './protobuf.js';
@@ -23,7 +24,10 @@ async function observe(path: string, request: Buffer, replies: readonly Buffer[]
   const [connectSocket, connectSession]: unknown[] = [Reflect.get(Socket.prototype, 'connect'), http2.connect];
   const traffic = new LockTraffic([{ host: '127.0.0.1', port, tls: false }], 'etcd');
   const lines: string[] = [];
-  traffic.observer = { beforeChange() {}, ended: (one) => lines.push(`${commandText(one)} → ${replyText(one)}`) };
+  traffic.observer = {
+    beforeChange() {},
+    ended: (one) => lines.push(Object.values(exchangeTexts(one, renderer())).join(' → ')),
+  };
   const session = http2.connect(`http://127.0.0.1:${port}`);
   onTestFinished(() => {
     Reflect.set(Socket.prototype, 'connect', connectSocket);

@@ -5,6 +5,22 @@ import { endOfReply, numberAt, readRequest, valueOfReply } from './redis-wire.js
 const subscription = /^[*>]\d+\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/i;
 const message = /^\*[34]\r\n\$\d\r\n[ps]?message\r\n/;
 
+/** Matches a short list of one-line replies, such as those of EXEC, which say whether the lock was acquired. */
+const shortList = /^\*[1-3]\r\n(([:+].*|_|\$-1)\r\n)+$/;
+
+/** Parses a reply that is no notification. */
+export function contentOf(bytes: string): Reply {
+  if ('*%~>'.includes(bytes[0]) && bytes[1] !== '-') {
+    const items = shortList.test(bytes) ? bytes.match(/.+\r\n/g)?.slice(1) : undefined;
+    return { kind: 'list', length: numberAt(bytes, 0), ...(items && { items: items.map(contentOf) }) };
+  }
+  const value = valueOfReply(bytes);
+  if (typeof value !== 'string') return { kind: 'nil' };
+  if ('-!'.includes(bytes[0])) return { kind: 'error', code: value.split(' ', 1)[0], message: value };
+  if (bytes[0] === ':') return { kind: 'value', value, meaning: 'number' };
+  return bytes[0] === '+' ? { kind: 'value', value, meaning: 'name' } : { kind: 'value', value };
+}
+
 class RedisRequest implements WireRequest {
   readonly hasReply = true;
 
@@ -22,14 +38,8 @@ class RedisReply implements WireReply {
   ) {}
 
   get content(): Reply {
-    const { bytes } = this;
-    if (this.isNotification) return { kind: 'notification', words: [valueOfReply(bytes)].flat(2).map(String) };
-    if ('*%~>'.includes(bytes[0]) && bytes[1] !== '-') return { kind: 'list', length: numberAt(bytes, 0) };
-    const value = valueOfReply(bytes);
-    if (typeof value !== 'string') return { kind: 'nil' };
-    return '-!'.includes(bytes[0])
-      ? { kind: 'error', code: value.split(' ', 1)[0], message: value }
-      : { kind: 'value', value };
+    if (!this.isNotification) return contentOf(this.bytes);
+    return { kind: 'notification', words: [valueOfReply(this.bytes)].flat(2).map(String) };
   }
 }
 

@@ -6,12 +6,11 @@ const mostNames = 4;
 /** Also undoes URL encoding, with which locks put their name into a path, so that the name can be recognised. */
 const latin1Of = (text: string): string => Buffer.from(unescape(text)).toString('latin1');
 
-export const valueReply = (text: string): Reply => ({ kind: 'value', value: latin1Of(text) });
+export const valueReply = (text: string): Reply => ({ kind: 'value', value: latin1Of(text), meaning: 'name' });
 export const notification = (...words: string[]): Reply => ({ kind: 'notification', words: words.map(latin1Of) });
 
 export function namesReply(names: readonly string[]): Reply {
-  const more = names.length > mostNames ? [`${names.length - mostNames} more`] : [];
-  return valueReply(`[${[...names.slice(0, mostNames), ...more].join(', ')}]`);
+  return { kind: 'list', length: names.length, items: names.slice(0, mostNames).map(valueReply) };
 }
 
 /** No proxy forwards these messages, so `bytes` has only the words of a command, which repeats have in common. */

@@ -18,8 +18,10 @@ export interface WireRequest {
 export type Reply =
   | { readonly kind: 'error'; readonly code: string; readonly message: string }
   | { readonly kind: 'nil'; readonly reason?: string }
-  | { readonly kind: 'value'; readonly value: string }
-  | { readonly kind: 'list'; readonly length: number }
+  /** `meaning` is missing unless the protocol says that the value is an integer, or a name such as a status. */
+  | { readonly kind: 'value'; readonly value: string; readonly meaning?: 'number' | 'name' }
+  /** `items` has the first ones, if they were decoded. */
+  | { readonly kind: 'list'; readonly length: number; readonly items?: readonly Reply[] }
   /** `count` is null for a statement such as BEGIN. `cells` belong to the last row. */
   | {
       readonly kind: 'rows';

@@ -1,59 +1,93 @@
-/** Puts the commands of a user's lock and their replies into words. The caller masks what may be secret. */
+/** Puts the commands of a user's lock and their replies into words. Each of their parts goes through `Render`. */
 import { createHash } from 'node:crypto';
-import type { Command, Reply, WireRequest } from './conversation.js';
+import { renderer, type Meaning, type Render } from '../../base/outside-data.js';
+import { numbered } from '../../base/placeholders.js';
+import { renderSql, withoutValues } from '../../base/sql/without-values.js';
+import { countOf, shortened } from '../../base/words.js';
 import type { BackendName } from '../../contract/index.js';
+import { meaningsOf } from '../redis/redis-arguments.js';
+import type { Command, Reply, WireRequest } from './conversation.js';
 import type { Exchange } from './exchanges.js';
 
-const oneLine = (text: string): string => Buffer.from(text, 'latin1').toString().replaceAll(/\s+/g, ' ').trim();
+export const decoded = (bytes: string): string => Buffer.from(bytes, 'latin1').toString();
 const isScript = (name: string): boolean => /^(EVAL|FCALL)/i.test(name);
+/** Matches a script whose integer reply is a time or a counter. */
+const countingScript = /\b(P?TTL|TIME|H?(IN|DE)CR(BY)?)\b/;
+/** Matches the number with which ZooKeeper orders the nodes of a queue. */
+const sequenceNumber = /(?=000\d{7}$)/;
+const longestText = 300;
 
 /** The Lua scripts that this worker has sent, by their SHA-1. */
-const scripts = new Map<string, string>();
+const sentScripts = new Map<string, string>();
 const mostScripts = 100;
 
-export function noteScripts({ commands }: WireRequest): void {
+interface Wording {
+  readonly render: Render;
+  /** Default: those of this worker */
+  readonly scripts?: ReadonlyMap<string, string>;
+  /** Applies to SQL with parameters. Default: 300 */
+  readonly longestStatement?: number;
+}
+
+export function noteScripts({ commands }: Pick<WireRequest, 'commands'>, scripts = sentScripts): void {
   for (const text of commands.flat())
     if (scripts.size < mostScripts && /\bredis\.p?call\b/.test(text))
       scripts.set(createHash('sha1').update(text, 'latin1').digest('hex'), text);
 }
 
-/** Names a script by the commands that it calls, such as "script(GET, DEL)". */
-function scriptText([name, script = '']: Command): string {
+/** Returns the name of a Redis command. A script is named by the commands that it calls, such as "script(GET, DEL)". */
+function redisName([name = '', script = '']: Command, scripts: Wording['scripts'] = sentScripts): string {
+  if (!isScript(name)) return /^[a-z._]{1,30}$/i.test(name) ? name.toUpperCase() : '?';
   const calls = [...(scripts.get(script) ?? script).matchAll(/\.p?call\s*\(\s*['"](\w+)/g)].map(([, called]) =>
     called.toUpperCase(),
   );
-  if (calls.length > 0) return `script(${[...new Set(calls)].join(', ')})`;
+  if (calls.length > 0 || /^EVAL(_RO)?$/i.test(name)) return `script(${[...new Set(calls)].join(', ')})`;
   return `${name.toUpperCase()} ${/^FCALL/i.test(name) ? script : script.slice(0, 7)}`;
 }
 
 /** Returns a command without its arguments, such as "SET", or a statement without its values. */
-export function kindText(backend: BackendName, command: Command): string {
+export function kindOf(backend: BackendName, command: Command): string {
   const [name = ''] = command;
-  if (backend === 'postgres') return oneLine(name).replaceAll(/'[^']*'|(?<![$\w])-?\d[\d.]*/g, '?');
-  if (backend !== 'redis') return name;
-  return isScript(name) ? scriptText(command) : name.toUpperCase();
+  if (backend === 'postgres') return withoutValues(decoded(name));
+  return backend === 'redis' ? redisName(command) : name;
 }
 
-/** Returns the arguments that name what a command reads or changes. */
-export function keysOf(backend: BackendName, [name = '', ...args]: Command): readonly string[] {
+export interface Key {
+  readonly text: string;
+  readonly meaning: Meaning;
+}
+
+/** Returns the arguments that name what a command reads or changes. In SQL, that can be any first value. */
+export function keysOf(backend: BackendName, [name = '', ...args]: Command): readonly Key[] {
+  const keyOf = (meaning: Meaning) => (bytes: string) => ({ text: decoded(bytes), meaning });
   if (backend === 'postgres') {
     const values = [...args, ...(name.match(/(?<=')[^']+(?=')|(?<=\()-?\d+(?=[,)])/g) ?? [])];
-    return /advisory/i.test(name) ? values : values.slice(0, 1);
+    if (!/advisory/i.test(name)) return values.slice(0, 1).map(keyOf('value'));
+    const names = new Set<string>();
+    renderSql(name, args, (meaning, text) => (meaning === 'name' && names.add(text) ? text : ''));
+    return values.filter((value) => names.has(value)).map(keyOf('name'));
   }
   if (/^(AUTH|HELLO|CLIENT|SCRIPT|WAIT|SELECT)/i.test(name)) return [];
-  return isScript(name) ? args.slice(2, 2 + Number(args[1])) : args.slice(0, 1);
+  if (isScript(name)) return args.slice(2, 2 + Number(args[1])).map(keyOf('name'));
+  return args.slice(0, 1).map(keyOf(backend === 'redis' ? meaningsOf(name.toUpperCase(), args)[0] : 'name'));
 }
 
-function oneCommandText(backend: BackendName, command: Command): string {
-  const [name = '', ...args] = command;
-  if (backend === 'postgres') return oneLine(args.length === 0 ? name : `${name} with ${args.join(', ')}`);
-  if (/^(AUTH|HELLO)$/i.test(name)) return name.toUpperCase();
-  return oneLine([kindText(backend, command), ...args.slice(isScript(name) ? 2 : 0)].join(' '));
+function oneCommandText(backend: BackendName, command: Command, wording: Wording): string {
+  const { render, longestStatement = longestText } = wording;
+  const [name = '', ...args] = command.map(decoded);
+  if (backend === 'postgres') {
+    const { statement, parameters } = renderSql(name, args, render);
+    return args.length === 0 ? statement : `${shortened(statement, longestStatement)} with ${parameters.join(', ')}`;
+  }
+  if (backend !== 'redis') return [name, ...args.map((path) => render('name', path))].join(' ');
+  const verb = redisName(command, wording.scripts);
+  if (/^(AUTH|HELLO)$/.test(verb)) return verb;
+  if (isScript(name)) {
+    const keys = Number(args[1]);
+    return [verb, ...args.slice(2).map((word, at) => render(at < keys ? 'name' : 'value', word))].join(' ');
+  }
+  return [verb, ...meaningsOf(verb, args).map((meaning, at) => render(meaning, args[at]))].join(' ');
 }
-
-/** Returns the commands of a request, without the arguments of a login. Empty for the login of PostgreSQL. */
-export const commandText = ({ backend, request }: Exchange): string =>
-  (request?.commands ?? []).map((command) => oneCommandText(backend, command)).join('; ');
 
 /** Returns whether a reply says "no": nil, 0, false, or no row. */
 export function isRefusal(reply: Reply): boolean {
@@ -62,24 +96,61 @@ export function isRefusal(reply: Reply): boolean {
 }
 
 /** Returns a reply in a few words, such as "nil", "OK", "1 row", or the value of a single cell. */
-export function replyText({ reply }: Exchange): string {
-  const content = reply?.content;
-  if (content === undefined) return 'no reply';
-  switch (content.kind) {
+function replyText(reply: Reply | undefined, render: Render, payload: Meaning): string {
+  if (reply === undefined) return 'no reply';
+  switch (reply.kind) {
     case 'error':
-      return `error: ${oneLine(content.message)}`;
+      return `error: ${render('error', decoded(reply.message))}`;
     case 'nil':
-      return content.reason ?? 'nil';
+      return reply.reason ?? 'nil';
     case 'value':
-      return oneLine(content.value);
-    case 'list':
-      return `a list of ${content.length}`;
+      return render(reply.meaning ?? 'value', decoded(reply.value));
+    case 'list': {
+      const { length, items } = reply;
+      if (items === undefined) return `a list of ${length}`;
+      const more = length > items.length ? [`${length - items.length} more`] : [];
+      return `[${[...items.map((item) => replyText(item, render, payload)), ...more].join(', ')}]`;
+    }
     case 'notification':
-      return oneLine(content.words.join(' '));
+      return reply.words
+        .map((word, at, all) => render(at < all.length - 1 ? 'name' : payload, decoded(word)))
+        .join(' ');
     case 'rows': {
-      const { count, cells } = content;
-      if (count === 1 && cells.length === 1) return oneLine(cells[0]) || 'OK';
-      return count === null ? 'OK' : `${count} ${count === 1 ? 'row' : 'rows'}`;
+      const { count, cells } = reply;
+      if (count === 1 && cells.length === 1) return render('value', decoded(cells[0])) || 'OK';
+      return count === null ? 'OK' : countOf(count, 'row');
     }
   }
+}
+
+/** Returns whether an integer in the reply to a command can be a stored value, and not only a time or a counter. */
+function mayReturnData(command: Command, scripts: Wording['scripts']): boolean {
+  return isScript(command[0]) ? !countingScript.test(redisName(command, scripts)) : /^EXEC$/i.test(command[0]);
+}
+
+/** Renders the commands of a request, and their reply. Both can contain marks. A login has no arguments. */
+export function trafficTexts(
+  backend: BackendName,
+  commands: readonly Command[],
+  reply: Reply | undefined,
+  wording: Wording,
+): { readonly command: string; readonly reply: string } {
+  const render: Render = (meaning, text) => {
+    const [start, place = ''] = backend === 'zookeeper' ? text.split(sequenceNumber) : [text];
+    return wording.render(meaning, start) + place;
+  };
+  const hasData = commands.some((command) => mayReturnData(command, wording.scripts));
+  const renderReply: Render = (meaning, text) => render(hasData && meaning === 'number' ? 'value' : meaning, text);
+  const texts = commands.map((command) => oneCommandText(backend, command, { ...wording, render }));
+  const payload = backend === 'redis' || backend === 'postgres' ? 'value' : 'name';
+  const line = (text: string): string => shortened(text.replaceAll(/\s+/g, ' ').trim(), longestText);
+  return { command: line(texts.join('; ')), reply: line(replyText(reply, renderReply, payload)) };
+}
+
+export const exchangeTexts = ({ backend, request, reply }: Exchange, render: Render) =>
+  trafficTexts(backend, request?.commands ?? [], reply?.content, { render });
+
+/** Returns a single command in a form that may be printed and stored. */
+export function shownCommand(backend: BackendName, command: Command): string {
+  return numbered(trafficTexts(backend, [command], undefined, { render: renderer() }).command);
 }

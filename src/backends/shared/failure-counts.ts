@@ -1,4 +1,5 @@
 import { patternOf } from '../../base/message-patterns.js';
+import { shownError } from '../../base/outside-data.js';
 import type { Failure, FailureCode, NodeFailure } from '../../contract/index.js';
 
 /** Matches the end of an error message from a Lua script, where Redis adds the position in the script. */
@@ -32,7 +33,7 @@ export class FailureCounts {
     const name = `${code} ${patternOf(text)}`;
     let known = this.#errors.get(name);
     if (this.#errors.size >= mostMessages) known ??= [...this.#errors.values()].find((one) => one.code === code);
-    if (known === undefined) this.#errors.set(name, { code, count: 1, message: text });
+    if (known === undefined) this.#errors.set(name, { code, count: 1, message: shownError(text) });
     else known.count += 1;
   }
 

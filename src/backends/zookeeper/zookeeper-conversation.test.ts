@@ -1,5 +1,6 @@
+import { renderer } from '../../base/outside-data.js';
 import { expect, it } from 'vitest';
-import { commandText, isRefusal, replyText } from '../shared/exchange-text.js';
+import { exchangeTexts, isRefusal } from '../shared/exchange-text.js';
 import { Exchanges, type Exchange } from '../shared/exchanges.js';
 import { conversations } from '../conversations.js';
 import { connectFrame, ops, requestFrame, requests, type Op } from './zookeeper-wire.js';
@@ -29,7 +30,7 @@ function exchangesOf(sent: readonly Buffer[], answered: readonly Buffer[]): read
   return all;
 }
 
-const lineOf = (one: Exchange): string => `${commandText(one)} → ${replyText(one)}`;
+const lineOf = (one: Exchange): string => Object.values(exchangeTexts(one, renderer())).join(' → ');
 const queue = list('a-0000000005', 'b-0000000002', 'e-0000000001', 'c-0000000004', 'd-0000000003');
 
 it.each([

@@ -26,14 +26,14 @@ eachCase(
       'its own extension, and not the command of another client',
       ['=== 1', '!== null'],
       'p1@0+3000:extends-early,p1@500+2000:lock2:extends-early,p2@rival,pause-holder@p1.2+1180',
-      /wrongly told .* another TTL: EVAL … 1 the-lock .*? → 0 \(lock\.mjs:9\)/,
+      /wrongly told .* another TTL: script\(GET, PEXPIRE\) the-lock .*? → 0 \(lock\.mjs:9\)/,
     ],
-    ['a token that all clients have', ['crypto.randomUUID()', "'worker'"], 'p1@0+1250,p2@rival', /same token: worker/],
+    ['a token that all clients have', ['crypto.randomUUID()', "'worker'"], 'p1@0+1250,p2@rival', /same token: <\d>/],
     [
       'two keys for one lock',
       ['[name,', '[name + Math.floor(Date.now() / ttlMs),'],
       'p1@700+600,p2@1100+100',
-      /Cause They used different keys for one lock: the-lock\d+ and the-lock\d+/,
+      /Cause They used different keys for one lock: the-lock<1> and the-lock<2>/,
     ],
     [
       'two keys that a script has taken, with its refusals apart from its grant',

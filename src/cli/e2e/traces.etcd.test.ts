@@ -12,7 +12,7 @@ describe.runIf(runsEtcd)(`simulate on etcd${skipped}`, { timeout: 120_000 }, () 
     const args = ['--backend', 'etcd', '--nodes', '1', '--story', 'ttl=1000,p1@0+2000,p2@300+2000'];
     const { code, out, err } = await bench(['simulate', file, ...args]).ended;
     expect(code, err).toBe(5);
-    for (const line of [/A sends LeaseGrant → TTL \d+s/, /B sends Txn\(Put, Range\) the-lock\/\d+ → OK/])
+    for (const line of [/A sends LeaseGrant → TTL \d+s/, /B sends Txn\(Put, Range\) the-lock\/<\d> → OK/])
       expect(out).toMatch(line);
   });
 });

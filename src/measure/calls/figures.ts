@@ -9,6 +9,7 @@ import type { LoggedRequests } from '../record/request-log.js';
 import { requestsIn, seriesOfCall } from '../record/request-series.js';
 import { frequentResults } from './results.js';
 import { sum } from '../../base/sum.js';
+import { shownName, shownNames } from '../../base/outside-data.js';
 
 export interface LoggedTally extends CallsTally {
   readonly requests: readonly LoggedRequests[];
@@ -49,7 +50,7 @@ export function callsLoadOf(
     const ttls = all.flatMap(({ ttlMs }) => ttlMs ?? []);
     const overruns = sum(all, (one) => one.overruns);
     return {
-      pattern,
+      pattern: shownName(pattern),
       server: all[0]!.server,
       holdUs: summariseLatency(mergedHistogram(all.map(({ holdNs }) => holdNs))),
       ttlMs: ttls.length === 0 ? null : Math.min(...ttls),
@@ -118,6 +119,7 @@ export function callsLoadOf(
     })
     .sort((a, b) => b.askedRatio - a.askedRatio)
     .slice(0, mostHotKeys);
+  const keyNames = shownNames(hottestKeys.map(({ key }) => key));
   const lockless = calls.filter(({ timeUs, partsUs }) => timeUs.count > 0 && partsUs.holding === null);
   const [sessions] = tallies.flatMap((one) => one.sessions ?? []);
   const leftOut = [
@@ -153,7 +155,7 @@ export function callsLoadOf(
     calls,
     ...(samples.length > 0 && { results: frequentResults(samples, calls.length > 1) }),
     locks,
-    hottestKeys,
+    hottestKeys: hottestKeys.map((one, at) => ({ ...one, key: keyNames[at]! })),
     pool: pool === undefined ? null : { library: pool[0], size: pool[1][0]!.size },
     ...(sessions && { sessions }),
     ...(statements.length > 0 && { statements }),

@@ -14,6 +14,7 @@ import { StatementTimes, type StatementTally } from './statement-times.js';
 import { currentCall, Stopwatch } from './stopwatch.js';
 import { callChooser, sharesOf, type CallMix, type CallRequest } from './mix.js';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
+import { shownError } from '../../base/outside-data.js';
 import { runAs } from '../../user-code/guard/actor.js';
 import { stoppedText } from '../../user-code/guard/background-work.js';
 import type { EndedCall, ResultSample, SampledCalls } from './results.js';
@@ -190,7 +191,7 @@ export class CallsSession implements LockSession, CallMix {
       const refusal = counts.errors === 0 ? foreignServerError(wholeMessageOf(error)) : null;
       if (refusal !== null) endWorker(refusal);
       if (call.isMeasured)
-        [counts.errors, counts.firstError] = [counts.errors + 1, counts.firstError ?? messageOf(error)];
+        [counts.errors, counts.firstError] = [counts.errors + 1, counts.firstError ?? shownError(messageOf(error))];
       if (this.#outcomes !== null && !(error instanceof ServerError))
         this.#count('answers', JSON.stringify([name, id, { error: messageOf(error) }]));
       if (!(error instanceof ServerError)) sample('threw', messageOf(error));

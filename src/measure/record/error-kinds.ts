@@ -1,6 +1,5 @@
 /** Counts errors by kind. Only a failing operation calls this code, so it costs a successful request nothing. */
-import { blended, patternOf, withoutTokens } from '../../base/message-patterns.js';
-import { hideSecrets } from '../../base/passwords.js';
+import { blended, patternOf } from '../../base/message-patterns.js';
 import type { ErrorKind, ErrorTable, NodeFailure } from '../../contract/index.js';
 import { isUnanswered } from './counters.js';
 
@@ -15,7 +14,7 @@ export class ErrorKinds {
   readonly #kinds = new Map<string, ErrorKind>();
   #otherCount = 0;
 
-  /** @param kind Its message must be redacted already. */
+  /** @param kind Its message must be rendered already. */
   add(kind: ErrorKind): void {
     const name = [kind.source, kind.during, kind.place, kind.code, patternOf(kind.message)].join('\n');
     const known = this.#kinds.get(name);
@@ -40,18 +39,6 @@ export function mergeErrorTables(tables: readonly ErrorTable[]): ErrorTable {
   for (const kind of tables.flatMap(({ kinds }) => kinds).sort((a, b) => b.count - a.count)) merged.add(kind);
   const { kinds, otherCount } = merged.table();
   return { kinds, otherCount: tables.reduce((sum, table) => sum + table.otherCount, otherCount) };
-}
-
-/** Returns a function that removes passwords, tokens, and the names of the locks under `keyPrefix` from a message. */
-export function redactor(keyPrefix: string): (message: string) => string {
-  const key = new RegExp(`${RegExp.escape(keyPrefix)}\\d*`, 'g');
-  let environment: NodeJS.ProcessEnv | undefined;
-  return (message) => {
-    // Reading a copy is many times faster than reading `process.env`.
-    environment ??= { ...process.env };
-    const masked = hideSecrets(message, environment);
-    return withoutTokens(keyPrefix === '' ? masked : masked.replace(key, 'KEY'));
-  };
 }
 
 const noReplyTexts: Readonly<Record<string, string>> = {

@@ -30,9 +30,9 @@ export class TraceRing {
    * Saves the recorded steps to a file. Returns an error message if this fails, otherwise null. Synchronous, because
    * the process may be about to be killed.
    */
-  write(file: string): string | null {
+  write(file: string, shown = (step: TraceStep) => step): string | null {
     try {
-      writeFileSync(file, JSON.stringify(this.steps()), { mode: 0o600 });
+      writeFileSync(file, JSON.stringify(this.steps().map(shown)), { mode: 0o600 });
       return null;
     } catch (cause) {
       // Remove the partly written file, because incomplete JSON cannot be parsed.

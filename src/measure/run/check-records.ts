@@ -1,5 +1,6 @@
 /** Reads what the workers have recorded in each round, runs the safety checks on it, and stores it. */
 import { leftoverKeys } from '../../base/run-keys.js';
+import { shownNames } from '../../base/outside-data.js';
 import type { Environment } from '../../contract/index.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { unlessForbidden } from '../../servers/admin-commands.js';
@@ -51,7 +52,9 @@ async function outsideEventsOf({ all }: ServersInUse) {
  */
 async function keysLeftBy({ strategy, servers, keyPrefix }: LockUnderTest): Promise<ServersAfterRun['keysLeft']> {
   const found = strategy.topology.kind === 'none' ? null : await unlessForbidden(servers.keysLeft(keyPrefix));
-  return found === null ? null : leftoverKeys(found, strategy.redisKeys);
+  // The prefix of the whole run, which comes before `keyPrefix`, ends with a random ID of eight digits.
+  const names = `[\\da-f]{8}:${RegExp.escape(keyPrefix)}\\d*`;
+  return found === null ? null : shownNames(leftoverKeys(found, strategy.redisKeys), { names });
 }
 
 function storeRound(store: RunStore, { folder, kept, round }: CollectedRound): void {

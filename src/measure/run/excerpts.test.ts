@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { markOf } from '../../base/placeholders.js';
 import type { Excerpt } from '../../contract/index.js';
 import type { TrafficEvent } from '../worker/traffic-log.js';
 import { outageExcerpt, overlapExcerpt } from './excerpts.js';
@@ -98,4 +99,17 @@ it('stores the start and the end of a long excerpt', () => {
   const events = Array.from({ length: 100 }, (_, at) => sent('INCR KEY', String(at), at));
   const { lines, omitted } = outageExcerpt({ fromMs: 0, untilMs: 100 }, trafficOf(events))!;
   expect([lines.length, omitted, lines.slice(-4).map(({ atMs }) => atMs)]).toEqual([60, 40, [56, 97, 98, 99]]);
+});
+
+it('numbers the values of all workers, and leaves open those that differ among the repeats of a line', () => {
+  const set = (token: string, ms: number) => sent(`SET ${markOf('shared')} ${markOf(token)}`, 'nil', ms);
+  const traffic = trafficOf(
+    [event('release', 0, 5, 900), set('a', 10), set('b', 20)],
+    [event('busy', 2, 40, 40), sent(`DEL ${markOf('c')} ${markOf('shared')}`, '0', 30)],
+  );
+  expect(textsOf(outageExcerpt({ fromMs: 0, untilMs: 1000 }, traffic))?.slice(0, 3)).toEqual([
+    expect.stringContaining('its worker sends only SET'),
+    'w0 SET <1> ? → nil ×2',
+    'w1 DEL <2> <1> → 0 ×1',
+  ]);
 });

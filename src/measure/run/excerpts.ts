@@ -1,5 +1,6 @@
 /** Cuts the excerpts of a round from the calls and commands that its workers have kept. */
 import { formatMs } from '../../base/units.js';
+import { generalized, numbered } from '../../base/placeholders.js';
 import type { Excerpt, ExcerptLine } from '../../contract/index.js';
 import { shortestOutageMs, type Span } from '../../rules/outages.js';
 import type { TrafficEvent } from '../worker/traffic-log.js';
@@ -43,8 +44,10 @@ function silenceText(call: Event, all: readonly Event[], timeOf: typeof formatMs
   const untilMs = (event?: Event): number => Math.min(event?.atMs ?? Infinity, call.endMs) - call.atMs;
   const [first, second] = sent;
   if (untilMs(first) >= shortestOutageMs) return `. Its worker sends nothing for ${timeOf(untilMs(first))}`;
-  const repeatsMs = untilMs(sent.find(({ text }) => text !== first.text));
-  const onlyRepeats = call.kind === 'release' && second?.text === first.text && repeatsMs >= shortestOutageMs;
+  const isRepeat = ({ text }: Event): boolean => generalized(text) === generalized(first.text);
+  const repeatsMs = untilMs(sent.find((one) => !isRepeat(one)));
+  const onlyRepeats =
+    call.kind === 'release' && second !== undefined && isRepeat(second) && repeatsMs >= shortestOutageMs;
   return onlyRepeats ? `. For ${timeOf(repeatsMs)}, its worker sends only ${first.text.split(' ')[0]}` : '';
 }
 
@@ -81,17 +84,13 @@ function linesOf(
     const { worker, client, atMs, repeats } = event;
     // A command belongs to a certain client only if its worker has no other.
     const who = client === null && perWorker > 1 ? `w${worker}` : `w${worker}.${(client ?? 0) % perWorker}`;
-    // Events that differ only in their durations share a line.
-    const identity = JSON.stringify([groupOf(event, who), wordsOf(event, all, () => '')]);
-    const line = lines.get(identity) ?? {
-      atMs,
-      who: [],
-      text: wordsOf(event, all, formatMs),
-      count: 0,
-      lastAtMs: atMs,
-    };
+    // Events that differ only in their durations and hidden values share a line.
+    const identity = JSON.stringify([groupOf(event, who), generalized(wordsOf(event, all, () => ''))]);
+    const text = wordsOf(event, all, formatMs);
+    const line = lines.get(identity) ?? { atMs, who: [], text, count: 0, lastAtMs: atMs };
     lines.set(identity, {
       ...line,
+      text: generalized(line.text, text),
       who: [...new Set([...line.who, who])].sort(),
       count: line.count + 1 + repeats,
       lastAtMs: atMs,
@@ -99,7 +98,7 @@ function linesOf(
   }
   const kept = [...lines.values()];
   const omitted = Math.max(0, kept.length - mostLines);
-  return { lines: kept.toSpliced(mostLines - lastLines, omitted), omitted };
+  return { lines: numbered(kept.toSpliced(mostLines - lastLines, omitted)), omitted };
 }
 
 /** Returns the time at which a client began the attempt that gave it a job. */

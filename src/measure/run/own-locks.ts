@@ -14,6 +14,7 @@ import {
   type Verdict,
 } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
+import { realNames } from '../../base/outside-data.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { growthKinds } from '../../contract/growth.js';
@@ -94,7 +95,9 @@ export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTes
 export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
   const test = tests.get(lockLabelOf(strategy));
   if (test === undefined) return strategy;
-  const { standingSuffixes = [], renews, keyParts, database, findings, replicaWait, leases } = test;
+  const { renews, database, findings, replicaWait, leases } = test;
+  const keyParts = test.keyParts && realNames(test.keyParts);
+  const standingSuffixes = realNames(test.standingSuffixes ?? []);
   const handOverMs = test.handOverMs ?? 0;
   const isKeptAfterJob = findings.some(({ name }) => name === 'kept-after-job' || name === 'release-without-effect');
   const tested = { ...strategy, handOverMs, isKeptAfterJob, redisKeys: { ...strategy.redisKeys, standingSuffixes } };

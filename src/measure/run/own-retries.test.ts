@@ -1,5 +1,6 @@
 /** Whose retries a run measures: from the options to the workers, the heading and a stored plan. */
 import { fileURLToPath } from 'node:url';
+import { shownNames } from '../../base/outside-data.js';
 import { describe, expect, it } from 'vitest';
 import { openCatalogue } from '../../plan/catalogue.js';
 import type { RawOptions } from '../../plan/options.js';
@@ -60,4 +61,15 @@ describe('the plan of an adapter', async () => {
       ]);
     },
   );
+});
+
+it("gives a run the real parts of the lock's keys, which its test only shows as placeholders", () => {
+  const keyParts = shownNames(['ann@example.com:', ''] as const);
+  const test = { ...testOf(false), keyParts, standingSuffixes: shownNames([':01701234567']) };
+  const strategy = withTest({ label: 'ours', retry: usual, claims: {} } as StrategyPlan, new Map([['ours', test]]));
+  expect([keyParts, strategy.keyParts, strategy.redisKeys.standingSuffixes]).toEqual([
+    ['<1>:', ''],
+    ['ann@example.com:', ''],
+    [':01701234567'],
+  ]);
 });

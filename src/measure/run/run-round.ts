@@ -4,6 +4,7 @@
  */
 import { CancelSource } from '../../base/cancel.js';
 import { nowNs } from '../../base/clock.js';
+import { marking } from '../../base/placeholders.js';
 import type { ErrorTable } from '../../contract/index.js';
 import { startsNewProcess } from '../../rules/failover-runs.js';
 import { attemptsOf, sumCounters } from '../record/counters.js';
@@ -177,6 +178,7 @@ function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProce
     hasClientClock: faults.some(({ needs }) => needs.clientClock === true),
     measurement: phase,
     round,
+    markSecret: marking.secret,
     isTracedLater: phase === 'free' && faults.length > 0,
     ...(hasFailover(spec) && { probesOwnKeys: true }),
     ...(endsDuringFault && { endsDuringFault }),

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { markOf } from '../../base/placeholders.js';
 import type { TrafficEvent } from '../worker/traffic-log.js';
 import { collect } from './collect.js';
 import { JobOverlaps } from './job-overlaps.js';
 import { measuredRoundOf } from './records.testing.js';
-import { trafficOfRound } from './seen-traffic.js';
+import { trafficOfRound, trafficOfRun } from './seen-traffic.js';
 import { planOf } from './testing.js';
 
 it('cuts the excerpt of a round from its longest outage', async () => {
@@ -35,4 +36,14 @@ it('cuts the excerpt of a round from its longest outage', async () => {
   expect(trafficOfRound({ ...round, outages }, measured, new JobOverlaps(1)).excerpts).toMatchObject([
     { kind: 'outage', fromMs: 1000, untilMs: 3000, lines: [{ atMs: 2000, text: 'GET KEY → nil' }] },
   ]);
+});
+
+it('adds up a hidden common key only where it is equal, and keeps no mark of it', () => {
+  const profileOf = (value: string) => {
+    const commonKey = { key: `k:${markOf(value)}`, count: 5 };
+    return {
+      profile: { jobs: 5, kinds: [{ command: 'GET', count: 5, refused: 0, failed: 0, replyUs: 1, commonKey }] },
+    };
+  };
+  expect(trafficOfRun(['a', 'a', 'b'].map(profileOf)).profile?.kinds[0].commonKey).toEqual({ key: 'k:?', count: 10 });
 });

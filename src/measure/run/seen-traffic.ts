@@ -1,5 +1,6 @@
 /** Combines what the workers saw of a user's lock: its commands by kind, and excerpts of its trouble. */
 import { sum } from '../../base/sum.js';
+import { generalized } from '../../base/placeholders.js';
 import type { CommandKind, CommandProfile, RunResult } from '../../contract/index.js';
 import { lengthOf, longestFirst } from '../../rules/outages.js';
 import type { Round } from '../record/round.js';
@@ -20,7 +21,7 @@ function joinedKind(all: readonly CommandKind[]): CommandKind {
     refused: total('refused'),
     failed: total('failed'),
     replyUs: total('replyUs'),
-    ...(same.length > 0 && { commonKey: { key: keys[0].key, count: sum(same, ({ count }) => count) } }),
+    ...(same.length > 0 && { commonKey: { key: generalized(keys[0].key), count: sum(same, ({ count }) => count) } }),
   };
 }
 

@@ -49,14 +49,17 @@ it('gives a round and a worker only their part of the plan', () => {
 it('counts the keys that a lock has left only with its last round', async () => {
   const written = { ms: 1000, requests: [{ worker: 0, at: 10, wait: 1 }] };
   const rounds = [await measuredRoundOf(plan, written), await measuredRoundOf(plan, written)];
-  const servers = { ...noServers, keysLeft: () => Promise.resolve(['lockbench:0']) };
+  const servers = {
+    ...noServers,
+    keysLeft: () => Promise.resolve(['lockbench:0a1b2c3d:0', 'lockbench:0a1b2c3d:0:ann@example.com']),
+  };
   const lock = { strategy: plan.strategies[0], servers, keyPrefix: '' } as unknown as LockUnderTest;
   const context = { plan, observer: silent, workload: hold, store: { write() {}, writeJson() {} } };
   const run = { context, subject: {} } as unknown as Run;
   const left = [];
   for await (const checked of checkRecords(run, { all: [] } as unknown as ServersInUse, [lock], rounds, new Map()))
     if (checked.kind === 'round') left.push(checked.evaluated?.round.history.keysLeft);
-  expect(left).toEqual([null, ['lockbench:0']]);
+  expect(left).toEqual([null, ['lockbench:0a1b2c3d:0', 'lockbench:0a1b2c3d:0:<1>']]);
 });
 
 it.each([

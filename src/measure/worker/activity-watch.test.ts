@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { conversations } from '../../backends/conversations.js';
 import { wireMessage } from '../../backends/postgres/postgres-wire.js';
 import { nowNs } from '../../base/clock.js';
+import { numbered } from '../../base/placeholders.js';
 import type { BackendName } from '../../contract/index.js';
 import { request } from '../../verify/virtual-time/resp.js';
 import { controlIndex, windowIndex } from '../record/shared.js';
@@ -39,7 +40,7 @@ describe('the last call of a client', () => {
     const { attempt, endAfter } = workerOn();
     attempt('set p:0 a NX → $-1');
     expect(endAfter(0).clients).toEqual([
-      { call: { kind: 'refused' }, traffic: { kind: 'answered', command: 'SET KEY a NX', reply: 'nil' } },
+      { call: { kind: 'refused' }, traffic: { kind: 'answered', command: 'SET KEY ? NX', reply: 'nil' } },
     ]);
   });
 
@@ -73,7 +74,7 @@ describe('the last call of a client', () => {
     for (const command of ['get p:0', 'eval script 1 p:0', 'ping']) send(command);
     for (const part of ['>1\r\n+push\r\n$1\r', '\na\r\n']) read(part);
     expect(endAfter(2000).clients).toMatchObject([
-      { call: { kind: 'releasing' }, traffic: { kind: 'unanswered', command: 'EVAL script KEY' } },
+      { call: { kind: 'releasing' }, traffic: { kind: 'unanswered', command: 'script() KEY' } },
     ]);
   });
 
@@ -99,7 +100,7 @@ describe('the traffic that a worker reports', () => {
     return worker.watch.result()!;
   };
   const commandsOf = (worker: ReturnType<typeof workerOn>): string[] =>
-    ended(worker).events!.flatMap(({ client, text, reply }) => (client === null ? `${text} → ${reply}` : []));
+    numbered(ended(worker).events!).flatMap(({ client, text, reply }) => (client === null ? `${text} → ${reply}` : []));
   const job = (worker: ReturnType<typeof workerOn>, name = 'p:0'): void => {
     const { watch, client, send } = worker;
     watch.enters(client, 'acquiring');
@@ -111,7 +112,7 @@ describe('the traffic that a worker reports', () => {
     watch.enters(client, 'idle');
   };
 
-  it('names scripts by their commands, masks tokens, and has notifications and open commands', () => {
+  it('names scripts by their commands, hides values, and has notifications and open commands', () => {
     const worker = workerOn();
     const script = "redis.call('get',KEYS[1])redis.pcall('del',KEYS[1])";
     worker.send(`script load ${script}`, '+OK');
@@ -121,7 +122,7 @@ describe('the traffic that a worker reports', () => {
     worker.send('ping');
     worker.read(request('message', 'a', 'p:7'));
     expect(commandsOf(worker).slice(1)).toEqual([
-      'script(GET, DEL) KEY TOKEN → error: NOSCRIPT no',
+      'script(GET, DEL) KEY <2> → error: NOSCRIPT no',
       'AUTH → OK',
       'SUBSCRIBE a b → a list of 3',
       ' → message a KEY',
@@ -135,7 +136,7 @@ describe('the traffic that a worker reports', () => {
     const bound = (sql: string): string => wireMessage('P', `\0${sql}\0\0\0`) + wireMessage('B', '\0\0\0\0\0\0\0\0');
     worker.connection.wrote(`\0\0\0\t\0\u0003\0\0\0${bound('insert 1')}${bound("select 'a'")}${wireMessage('S', '')}`);
     worker.read(wireMessage('Z', 'I') + wireMessage('C', 'SELECT 0\0') + wireMessage('Z', 'I'));
-    expect(commandsOf(worker)).toEqual(["insert 1; select 'a' → 0 rows"]);
+    expect(commandsOf(worker)).toEqual(['insert 1; select <1> → 0 rows']);
     expect(worker.watch.result()!.profile!.kinds).toMatchObject([{ command: 'insert ?; select ?', refused: 1 }]);
   });
 

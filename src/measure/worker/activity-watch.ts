@@ -4,13 +4,15 @@
  * watch follows all rounds with the same keys, because a write that an acquire left in one round blocks the next ones.
  */
 import { nowNs } from '../../base/clock.js';
+import { benchmarkRenderer, type Render } from '../../base/outside-data.js';
+import { generalized } from '../../base/placeholders.js';
+import { shortened } from '../../base/words.js';
 import type { CommandProfile, LastCall, LastTraffic, SeenCommand, StuckClients } from '../../contract/index.js';
 import { shortestOutageMs } from '../../rules/outages.js';
-import { redactor } from '../record/error-kinds.js';
 import { controlIndex, windowIndex, type Control } from '../record/shared.js';
 import { CommandCounts } from './command-counts.js';
 import { textOf } from './error-log.js';
-import { commandText, replyText } from '../../backends/shared/exchange-text.js';
+import { exchangeTexts } from '../../backends/shared/exchange-text.js';
 import type { Exchange, ExchangeObserver } from '../../backends/shared/exchanges.js';
 import type { LockTraffic } from '../../backends/lock-traffic.js';
 import { TrafficLog, type Step, type TrafficEvent } from './traffic-log.js';
@@ -51,7 +53,7 @@ export type WatchedTraffic = Pick<LockTraffic, 'commands' | 'sentNs' | 'connecti
 
 export class ActivityWatch implements ExchangeObserver {
   #clients: ClientState[] = [];
-  readonly #redact: (text: string) => string;
+  readonly #render: Render;
   readonly #log = new TrafficLog();
   #counts: CommandCounts;
   #jobs = 0;
@@ -60,14 +62,18 @@ export class ActivityWatch implements ExchangeObserver {
   #lastAnswered: Exchange | null = null;
   #atEnd: WorkerActivity | null = null;
 
-  /** @param traffic Null if the lock uses lockbench's own client. */
+  /**
+   * @param traffic Null if the lock uses lockbench's own client.
+   * @param durationsMs The times that the lock is called with.
+   */
   constructor(
     private control: Pick<Control, 'window' | 'words'>,
     readonly keyPrefix: string,
     private readonly traffic: WatchedTraffic | null,
+    durationsMs: readonly number[] = [],
   ) {
     this.#counts = new CommandCounts(keyPrefix);
-    this.#redact = redactor(keyPrefix);
+    this.#render = benchmarkRenderer(keyPrefix, durationsMs);
   }
 
   nextRound(control: Pick<Control, 'window' | 'words'>): this {
@@ -149,8 +155,8 @@ export class ActivityWatch implements ExchangeObserver {
   result(): WorkerActivity | null {
     this.beforeChange();
     if (this.#atEnd === null || this.traffic === null || this.traffic.commands === 0) return this.#atEnd;
-    const profile = { jobs: this.#jobs, kinds: this.#counts.list(this.#redact) };
-    return { ...this.#atEnd, profile, events: this.#log.list(this.keyPrefix, this.#redact) };
+    const profile = { jobs: this.#jobs, kinds: this.#counts.list(this.#render) };
+    return { ...this.#atEnd, profile, events: this.#log.list(this.keyPrefix, this.#render) };
   }
 
   stateAt(endNs: number): WorkerActivity {
@@ -172,7 +178,7 @@ export class ActivityWatch implements ExchangeObserver {
     if (isInCall && ms >= (failed === null ? shortestOutageMs : hangingMs)) return { kind: stage, ms };
     if (failed === null) return null;
     if (failed.failure === null) return { kind: 'refused' };
-    return { kind: 'error', message: this.#redact(textOf(failed.failure.error)) };
+    return { kind: 'error', message: this.#render('error', textOf(failed.failure.error)) };
   }
 
   /** @param attemptNs The start of the client's last failed attempt. A pause after a command is only a retry delay. */
@@ -193,10 +199,9 @@ export class ActivityWatch implements ExchangeObserver {
   }
 
   #seen(exchange: Exchange): SeenCommand {
-    const shown = (text: string): string => {
-      const redacted = this.#redact(text);
-      return redacted.length > longestCommand ? `${redacted.slice(0, longestCommand)}…` : redacted;
-    };
-    return { command: shown(commandText(exchange)), reply: shown(replyText(exchange)) };
+    const { command, reply } = exchangeTexts(exchange, this.#render);
+    // These texts stand for a group of clients.
+    const shown = (text: string): string => shortened(generalized(text), longestCommand);
+    return { command: shown(command), reply: shown(reply) };
   }
 }

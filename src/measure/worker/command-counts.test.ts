@@ -1,3 +1,5 @@
+import { renderer } from '../../base/outside-data.js';
+import { numbered } from '../../base/placeholders.js';
 import { expect, it } from 'vitest';
 import type { Exchange } from '../../backends/shared/exchanges.js';
 import { CommandCounts } from './command-counts.js';
@@ -14,7 +16,7 @@ const exchangeOf = (...words: string[]): Exchange => ({
 it('keeps the mean time to the reply when it decodes only a sample', () => {
   const counts = new CommandCounts('p:');
   for (let at = 0; at < 20_000; at += 1) counts.add(exchangeOf('SET', 'p:0', 'a'));
-  expect(counts.list(String)).toMatchObject([{ count: 20_000, replyUs: 20_000 * 250 }]);
+  expect(counts.list(renderer())).toMatchObject([{ count: 20_000, replyUs: 20_000 * 250 }]);
 });
 
 it.each([
@@ -23,5 +25,13 @@ it.each([
 ])('takes only the keys of a script for a common key, and not its arguments: %j', (args, key) => {
   const counts = new CommandCounts('p:');
   counts.add(exchangeOf('EVAL', 'return 1', ...args));
-  expect(counts.list(String).map(({ commonKey }) => commonKey?.key)).toEqual([key]);
+  expect(counts.list(renderer()).map(({ commonKey }) => commonKey?.key)).toEqual([key]);
+});
+
+it('shows neither the values nor the comments of a statement, and hides a first parameter', () => {
+  const counts = new CommandCounts('p:');
+  counts.add({ ...exchangeOf('select $1, $$a$$ from "ann@example.com" /* b */', 'summer'), backend: 'postgres' });
+  expect(numbered(counts.list(renderer()))).toMatchObject([
+    { command: 'select $1, ? from "?"', commonKey: { key: '<1>' } },
+  ]);
 });

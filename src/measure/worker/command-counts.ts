@@ -1,11 +1,14 @@
 /** Counts the commands of a user's lock by kind. After the first ones, it decodes only a sample. */
+import type { Render } from '../../base/outside-data.js';
+import { shownStatement } from '../../base/sql/without-values.js';
 import type { CommandKind } from '../../contract/index.js';
-import { isRefusal, keysOf, kindText } from '../../backends/shared/exchange-text.js';
+import { isRefusal, keysOf, kindOf, type Key } from '../../backends/shared/exchange-text.js';
 import type { Exchange } from '../../backends/shared/exchanges.js';
 
 /** A sample is a block of consecutive commands, which contains each step of a job equally often. */
 const sampling = { first: 2048, block: 32, every: 1024 };
 const mostKinds = 50;
+const longestKind = 300;
 /** A key that nearly every job uses is among the first ones. */
 const mostKeys = 50;
 
@@ -14,13 +17,14 @@ interface Counts {
   refused: number;
   failed: number;
   replyUs: number;
-  readonly keys: Map<string, number>;
+  readonly keys: Map<string, Key & { count: number }>;
 }
 
 export class CommandCounts {
   readonly #kinds = new Map<string, Counts>();
   #seen = 0;
   #counted = 0;
+  #isSql = false;
 
   constructor(private readonly keyPrefix: string) {}
 
@@ -30,8 +34,9 @@ export class CommandCounts {
     if (at >= sampling.first && at % sampling.every >= sampling.block) return;
     const weight = at < sampling.first ? 1 : sampling.every / sampling.block;
     this.#counted += weight;
+    this.#isSql = backend === 'postgres';
     const { commands } = request;
-    const counts = this.#countsOf(commands.map((command) => kindText(backend, command)).join('; '));
+    const counts = this.#countsOf(commands.map((command) => kindOf(backend, command)).join('; '));
     if (counts === undefined) return;
     const content = reply?.content;
     counts.count += weight;
@@ -47,22 +52,23 @@ export class CommandCounts {
     return this.#kinds.get(kind);
   }
 
-  #addKey({ keys }: Counts, key: string, weight: number): void {
-    if (keys.has(key) || (keys.size < mostKeys && !key.includes(this.keyPrefix)))
-      keys.set(key, (keys.get(key) ?? 0) + weight);
+  #addKey({ keys }: Counts, key: Key, weight: number): void {
+    if (keys.has(key.text) || (keys.size < mostKeys && !key.text.includes(this.keyPrefix)))
+      keys.getOrInsert(key.text, { ...key, count: 0 }).count += weight;
   }
 
-  list(redact: (text: string) => string): readonly CommandKind[] {
+  /** A common key can contain marks, by which the main process compares those of several workers. */
+  list(render: Render): readonly CommandKind[] {
     const scaled = (value: number): number => Math.round((value * this.#seen) / this.#counted);
     return [...this.#kinds].map(([kind, { count, refused, failed, replyUs, keys }]) => {
-      const common = [...keys].sort(([, a], [, b]) => b - a).at(0);
+      const common = [...keys.values()].sort((a, b) => b.count - a.count).at(0);
       return {
-        command: redact(kind),
+        command: this.#isSql ? shownStatement(kind, longestKind, render) : kind,
         count: scaled(count),
         refused: scaled(refused),
         failed: scaled(failed),
         replyUs: scaled(replyUs),
-        ...(common && { commonKey: { key: redact(common[0]), count: scaled(common[1]) } }),
+        ...(common && { commonKey: { key: render(common.meaning, common.text), count: scaled(common.count) } }),
       };
     });
   }

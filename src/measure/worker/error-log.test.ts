@@ -92,3 +92,16 @@ it('masks a password before it cuts a long message', () => {
   log.thrown('acquire', `${'. '.repeat(147)}Kw8-cut-in-the-middle`);
   expect(log.table().kinds[0].message).toMatch(/\. \*\*\*$/);
 });
+
+it('groups errors that differ in a quoted value, and stores that value nowhere', () => {
+  const [log, counts] = [new ErrorLog(''), new FailureCounts()];
+  for (const name of ['ann', 'bob']) {
+    log.thrown('acquire', `held by "${name}"`);
+    counts.add(serverFailure(`ERR bad input: "${name}"`, false));
+  }
+  expect(counts.list(0).map(({ message }) => message)).not.toContainEqual(expect.stringMatching(/ann|bob/));
+  expect(rowsOf(log.table(counts.list(0)))).toEqual([
+    '2 acquire thrown: held by "?"',
+    '2 null reply: ERR bad input: "?"',
+  ]);
+});

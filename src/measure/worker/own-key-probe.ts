@@ -1,6 +1,6 @@
 /** Takes locks that nobody else wants, to show whether the client of this worker works. No other figure counts them. */
 import { nowMs, sleep } from '../../base/clock.js';
-import { hideSecrets } from '../../base/passwords.js';
+import { benchmarkRenderer } from '../../base/outside-data.js';
 import type { Port } from './protocol.js';
 import type { WorkerContext } from './worker-context.js';
 
@@ -12,8 +12,9 @@ export async function probeOwnKeys(
   worker: number,
   port: Port,
 ): Promise<void> {
+  const render = benchmarkRenderer(plan.keyPrefix);
   const report = (isGranted: boolean, cause?: unknown): void => {
-    const error = cause instanceof Error ? hideSecrets(cause.message) : null;
+    const error = cause instanceof Error ? render('error', cause.message) : null;
     if (!ending.cancelled) port.send({ kind: 'probed', atMs: nowMs(), isGranted, error });
   };
   for (let count = 0; !ending.cancelled; count += 1) {

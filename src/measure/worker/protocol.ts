@@ -67,6 +67,8 @@ export interface WorkerTask {
   readonly probesOwnKeys?: boolean;
   /** True for the worker that connects after a failover. Its requests are not measured. Default: false */
   readonly isLate?: boolean;
+  /** Makes the marks of hidden values equal in all workers. Never stored. Default: each worker has its own */
+  readonly markSecret?: string;
 }
 
 export type ProcessTask = Omit<WorkerTask, 'shared'>;

@@ -4,6 +4,7 @@
  */
 import type { Cancel, Command, Failure, RedisConnection, OnReply, RedisNode, Reply } from '../../contract/index.js';
 import { nowNs } from '../../base/clock.js';
+import { shownName } from '../../base/outside-data.js';
 import { TraceRing } from '../record/trace.js';
 
 const maxAnswerLength = 40;
@@ -56,7 +57,13 @@ export class TraceRecorder {
   }
 
   write(file: string): string | null {
-    return this.#ring.write(file);
+    const [tokens, keys] = [new Map([['', '']]), new Map<string, string>()];
+    // Each worker writes a file of its own, and a diagram needs a token only to find the steps of one client.
+    return this.#ring.write(file, (step) => ({
+      ...step,
+      key: keys.getOrInsertComputed(step.key, shownName),
+      token: tokens.getOrInsert(step.token, `<w${this.worker}.${tokens.size}>`),
+    }));
   }
 
   /**
@@ -114,6 +121,7 @@ class RecordedConnection implements RedisConnection {
 
 function formatReply(reply: Reply): string {
   if (reply === null) return 'nil';
+  if (typeof reply === 'string' && reply !== 'OK') return '?';
   const text = typeof reply === 'object' ? `[${reply.map(formatReply).join(', ')}]` : String(reply);
   return text.length <= maxAnswerLength ? text : `${text.slice(0, maxAnswerLength - 1)}…`;
 }

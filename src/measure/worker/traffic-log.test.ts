@@ -1,3 +1,5 @@
+import { renderer } from '../../base/outside-data.js';
+import { numbered } from '../../base/placeholders.js';
 import { expect, it } from 'vitest';
 import { TrafficLog, type Step } from './traffic-log.js';
 
@@ -9,7 +11,7 @@ const stepOf = (step: Step['step'], client: number, error?: string): Step => ({
   endNs: 0,
   error,
 });
-const listOf = (log: TrafficLog) => log.list('p:', String);
+const listOf = (log: TrafficLog) => log.list('p:', renderer());
 
 /** Returns a log that has dropped its latest events several times since its start. */
 function usedLog(): TrafficLog {
@@ -52,4 +54,16 @@ it('counts the repeats of a busy loop, and keeps what differs', () => {
   expect(errors.length).toBeLessThan(1100);
   expect(errors.reduce((count, { repeats }) => count + 1 + repeats, 0)).toBe(50_000);
   expect(errors.filter(({ text }) => text.includes('rare'))).toHaveLength(1);
+});
+
+it('claims no value for repeats that it has not decoded, and tells their replies apart', () => {
+  const log = usedLog();
+  for (let at = 0; at < 1200; at += 1) {
+    const content = at === 1100 ? ({ kind: 'value', value: '1' } as const) : ({ kind: 'nil' } as const);
+    const request = { bytes: '', commands: [['SETNX', 'k', 'token']], hasReply: true };
+    log.add({ backend: 'redis', request, reply: { bytes: '', isNotification: false, content }, startNs: 0, endNs: 0 });
+  }
+  log.keep([]);
+  const lines = numbered(listOf(log)).flatMap(({ kind, text, reply }) => (kind === 'job' ? [] : `${text} → ${reply}`));
+  expect([...new Set(lines)]).toEqual(['SETNX k <1> → nil', 'SETNX k ? → nil', 'SETNX k <1> → 1']);
 });

@@ -2,9 +2,11 @@
  * Keeps the calls and commands of a worker from the times that an excerpt may need: its start, its first overlap, and
  * its longest times without a grant. All other events are dropped without being decoded.
  */
+import type { Render } from '../../base/outside-data.js';
+import { generalized } from '../../base/placeholders.js';
 import { shortestOutageMs } from '../../rules/outages.js';
 import { textOf } from './error-log.js';
-import { commandText, replyText } from '../../backends/shared/exchange-text.js';
+import { exchangeTexts } from '../../backends/shared/exchange-text.js';
 import type { Exchange } from '../../backends/shared/exchanges.js';
 
 /** A step of a client. `busy` and `error` are the results of an attempt, and take no time. */
@@ -28,7 +30,7 @@ export interface TrafficEvent {
   readonly startNs: number;
   /** Null if it has not ended. */
   readonly endNs: number | null;
-  /** The command or the error. */
+  /** The command or the error. This and the reply can contain marks. */
   readonly text: string;
   readonly reply: string;
   /** Equal events that followed within a second, and were only counted. */
@@ -44,7 +46,9 @@ function identityOf(event: Logged): string {
   const isLong = event.endNs - event.startNs >= shortestOutageMs * 1e6;
   if (isStep(event)) return `${second} ${isLong} ${event.step} ${event.step === 'error' ? textOf(event.error) : ''}`;
   const bytes = event.request?.bytes ?? '';
-  return `${second} ${isLong} ${bytes.length} ${bytes.slice(0, 24)} ${replyText(event)}`;
+  const reply = event.reply?.content;
+  const outcome = reply?.kind === 'rows' && reply.cells.length > 1 ? reply.count : JSON.stringify(reply);
+  return `${second} ${isLong} ${bytes.length} ${bytes.slice(0, 24)} ${outcome}`;
 }
 
 export class TrafficLog {
@@ -91,28 +95,23 @@ export class TrafficLog {
     this.#kept.push(...this.#events, ...running);
   }
 
-  list(keyPrefix: string, redact: (text: string) => string): readonly TrafficEvent[] {
+  list(keyPrefix: string, render: Render): readonly TrafficEvent[] {
     const lockName = new RegExp(`${RegExp.escape(keyPrefix)}(\\d+)`);
     const all = new Set([...this.#kept, ...this.#gaps.flatMap(({ events }) => events)]);
     return [...all].flatMap((event): TrafficEvent | [] => {
       const { startNs, endNs } = event;
       const common = { startNs, endNs: endNs === Infinity ? null : endNs, repeats: this.#repeats.get(event) ?? 0 };
       if (isStep(event)) {
-        const text = event.step === 'error' ? redact(textOf(event.error)) : '';
+        const text = event.step === 'error' ? render('error', textOf(event.error)) : '';
         return { ...common, kind: event.step, client: event.client, key: event.key, text, reply: '' };
       }
-      const [text, reply] = [commandText(event), replyText(event)];
-      if (text === '' && event.request !== null) return [];
-      const key = lockName.exec(text || reply)?.[1];
+      const { command, reply } = exchangeTexts(event, render);
+      if (command === '' && event.request !== null) return [];
+      const key = lockName.exec(JSON.stringify(event.request?.commands ?? event.reply?.content))?.[1];
       const kind = event.request === null ? 'notification' : 'command';
-      return {
-        ...common,
-        kind,
-        client: null,
-        key: key === undefined ? null : Number(key),
-        text: redact(text),
-        reply: redact(reply),
-      };
+      // The values of the repeats were not compared.
+      const text = common.repeats > 0 ? generalized(command) : command;
+      return { ...common, kind, client: null, key: key === undefined ? null : Number(key), text, reply };
     });
   }
 }

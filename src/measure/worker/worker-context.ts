@@ -15,6 +15,7 @@ import { loadPlugin } from '../../user-code/plugins.js';
 import { wantedHz } from '../../rules/ramp.js';
 import { seededRandom, tokenSource, type Random } from '../../base/random.js';
 import { retryPolicy } from '../../base/retry.js';
+import { marking } from '../../base/placeholders.js';
 import { ConflictDetector } from '../record/cell.js';
 import { HistoryWriter, type WriterEnd } from '../record/history-writer.js';
 import { controlOf, windowIndex, workerColumns, type Control, type WorkerColumns } from '../record/shared.js';
@@ -105,6 +106,7 @@ export async function openWorkerContext(
   // The live check cannot tell which jobs stop. It counts an overlap after the end of a lease only if no job stops.
   const isEveryJobTooLong = jobMsAt(plan, 0) >= ttlMs + renewedMs;
   const mayStop = plan.holder === 'guarded' || (plan.holder === 'auto' && !isEveryJobTooLong);
+  marking.secret = task.markSecret ?? marking.secret;
   currentErrors.log = new ErrorLog(plan.keyPrefix);
   // List the fields explicitly, because objects that are created with the spread syntax (`...`) can be slower in V8.
   return {

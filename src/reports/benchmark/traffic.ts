@@ -28,12 +28,9 @@ function commonKeyTexts({ strategy, keys, profile }: RunResult): readonly string
   const common = profile.kinds
     .flatMap(({ commonKey }) => commonKey ?? [])
     .filter(({ count }) => count >= commonShare * profile.jobs);
+  const nameOf = (key: string): string => (key === '?' ? 'one hidden value' : `"${cut(key, longestCommand)}"`);
   return [
-    ...new Set(
-      common.map(
-        ({ key }) => `${strategy}: nearly every job uses "${cut(key, longestCommand)}", whichever key it locks.`,
-      ),
-    ),
+    ...new Set(common.map(({ key }) => `${strategy}: nearly every job uses ${nameOf(key)}, whichever key it locks.`)),
   ];
 }
 

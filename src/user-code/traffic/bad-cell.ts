@@ -1,4 +1,6 @@
-import { hideSecrets } from '../../base/passwords.js';
+import { renderer } from '../../base/outside-data.js';
+import { numbered } from '../../base/placeholders.js';
+import { shortened } from '../../base/words.js';
 
 /** A value that cannot be read. The parser adds its line to the message. */
 export class BadCell extends Error {
@@ -20,15 +22,14 @@ export class BadCell extends Error {
 export class MissingUnit extends BadCell {}
 
 const mostShownCharacters = 60;
-/** A labelled token, a long run of letters and digits that may be one, or the name in an email address. */
-const privateText =
-  /(?<=bearer |basic |(?:token|api.?key)=)[^\s&]+|(?=\w*\d)(?=\w*[a-z])\w{16,}|[\w.+-]{1,64}(?=@\w)/gi;
 
-/** Quotes a part of a log for a message, without what may be secret. */
-export function quoted(text: string): string {
-  const masked = hideSecrets(text).slice(0, 1000).replace(privateText, '***');
-  return JSON.stringify(masked.length > mostShownCharacters ? `${masked.slice(0, mostShownCharacters)}…` : masked);
+/** Quotes cells of a log for one message, without what may be secret. */
+export function quotedCells(cells: readonly string[]): readonly string[] {
+  const render = renderer();
+  return numbered(cells.map((cell) => JSON.stringify(shortened(render('sample', cell), mostShownCharacters))));
 }
+
+export const quoted = (cell: string): string => quotedCells([cell])[0];
 
 /** Quotes the name of a column, which the user must be able to copy. */
 export const quotedName = (name: string): string => JSON.stringify(name.slice(0, 200));

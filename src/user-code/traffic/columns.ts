@@ -4,7 +4,7 @@ import { shellQuoted } from '../../base/shell-text.js';
 import { inWords } from '../../base/words.js';
 import type { LoggedMoment } from '../../contract/index.js';
 import { unitMsOf, unixUnitMsOf } from './amounts.js';
-import { quoted, quotedName } from './bad-cell.js';
+import { quotedCells, quotedName } from './bad-cell.js';
 import { isNamed, mayBeDuration, mayBeWait, unitOfHeader, wordsOf, type Role } from './column-names.js';
 import { isDate, isMoment, isTime, isTimeOfDay } from './dates.js';
 import { isValue, type Column, type Table } from './table.js';
@@ -101,9 +101,8 @@ export function columnsHint(table: Table): string {
   const choice = clearChoice(table);
   const shown = table.columns.slice(0, mostShownColumns);
   const width = Math.max(...shown.map(({ name }) => name.length));
-  const lines = shown.map(
-    ({ name, header, sample }) => `  ${name.padEnd(width)}  ${maskIfSecret(header, quoted(sample))}`,
-  );
+  const samples = quotedCells(shown.map(({ sample }) => sample));
+  const lines = shown.map(({ name, header }, at) => `  ${name.padEnd(width)}  ${maskIfSecret(header, samples[at])}`);
   const isLikely = { key: true, wait: shown.some(mayBeWait), duration: unusedOf(table, choice).some(mayBeDuration) };
   const roles = otherRoles.filter((role) => isLikely[role] || choice[role] !== undefined);
   const textOf = (one?: Chosen): string =>

@@ -239,9 +239,9 @@ describe('columns', () => {
     expect(refusalOf(`${header}\n${row}`).split('\n').slice(1, -1)).toEqual([
       'The columns, with a sample of each:',
       '  requested_at  "08:00:00"',
-      '  account       "***@example.com"',
+      '  account       "<1>"',
       '  api_key       ***',
-      '  note          "token *** password=***"',
+      '  note          "<2>"',
       '  @lock.wait    "12"',
       '  took          "5ms"',
       'Complete this option: --columns MOMENT=requested_at,key=NAME,wait=@lock.wait:UNIT,duration=NAME',
@@ -255,8 +255,8 @@ describe('columns', () => {
     ['db_pass', 'made-up', '***'],
     ['pwd', 'made-up', '***'],
     ['auth_header', 'made-up', '***'],
-    ['url', '/pay?token=made-up&api_key=other&page=2', '"/pay?token=***&api_key=***&page=2"'],
-    ['message', 'Bearer made.up or Basic bWFkZQ== failed', '"Bearer *** or Basic *** failed"'],
+    ['url', '/pay?token=made-up&api_key=other&page=2', '"/<1>"'],
+    ['message', 'Bearer made.up or Basic bWFkZQ== failed', '"<1>"'],
     ['lock_key', 'order-17', '"order-17"'],
   ])('shows the column %s with the sample %s as %s', (header, sample, shown) => {
     expect(refusalOf(`t,${header}\n08:00:00,${sample}`, { columns: 'requested=t' })).toContain(`${header}  ${shown}\n`);

@@ -5,7 +5,7 @@ import { explained, type Explained, type Sentence } from '../findings/explanatio
 import type { Confirmed } from './pair.js';
 import { hasTakenEffect, type Run } from './record.js';
 import { writeAfterRefusal } from './retry.js';
-import { stepText } from './step-lines.js';
+import { shownStep } from './step-lines.js';
 import { appCallsIn, isCallBurst, letterOf, type CallFault } from './test-case.js';
 
 /** Returns the fault in words, such as "A stalls for 30s". */
@@ -99,7 +99,7 @@ export function explain(found: Confirmed, place: Place | undefined): Explained {
     ],
     observed: [
       suspicion.until === undefined && expiresAfterArrival && expiryText(run),
-      write && `B is rejected at first, but still sends ${stepText(write)}${at}, and is retried`,
+      write && `B is rejected at first, but still sends ${shownStep(write)}${at}, and is retried`,
     ],
     trigger: triggerOf(found, at),
     note: [

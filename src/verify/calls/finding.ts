@@ -2,9 +2,9 @@
 import { basename, relative } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
+import { numbered } from '../../base/placeholders.js';
 import { placeText, type Place } from '../../user-code/user-code.js';
 import type { LockFinding, TraceEvent, Trouble } from '../../contract/index.js';
-import { shortTokens } from '../findings/words.js';
 import { shortText } from './gates/gate.js';
 import type { Confirmed } from './pair.js';
 import { type Step } from './record.js';
@@ -106,7 +106,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     .map((line): TraceEvent => ({
       kind: line.kind,
       atMs: run.steps[Math.min(Math.floor(line.at), run.steps.length - 1)]?.atMs ?? 0,
-      text: hideSecrets(shortTokens(line.text)),
+      text: hideSecrets(line.text),
       lane:
         line.job === undefined
           ? shown.indexOf(line.caller)
@@ -125,7 +125,7 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
     const { name, id } = testCase.calls[caller]!;
     return `${letterOf(isCallBurst(testCase) ? lane : caller)}: ${name}${hasTwoIds ? ` for id ${id}` : ''}${isCallBurst(testCase) ? others[lane] : ''}`;
   });
-  return {
+  return numbered({
     name: suspicion.name,
     calls: [...new Set(appCallsIn(testCase).map(({ name }) => name))],
     ...(tick !== undefined && { job: tick.name }),
@@ -150,5 +150,5 @@ export function findingOf(found: Confirmed, text: string): Omit<LockFinding, 'is
       ],
       stepsLeftOut: all.length - kept.length,
     },
-  };
+  });
 }

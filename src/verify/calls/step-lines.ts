@@ -1,4 +1,7 @@
 /** Describes the steps of a run in words. Each line gets a weight, because the report shows only the important ones. */
+import { withoutValues } from '../../base/sql/without-values.js';
+import { renderer } from '../../base/outside-data.js';
+import { shortened } from '../../base/words.js';
 import { placePicker, type Place } from '../../user-code/user-code.js';
 import type { TraceEvent } from '../../contract/index.js';
 import { areInConflict } from './gates/gate.js';
@@ -21,11 +24,20 @@ export interface Line {
 }
 
 const longestReply = 44;
+const longestName = 31;
 
 const isTime = (value: string): boolean => /^"?\d{4}-\d\d-\d\d/.test(value);
 const tableOf = ({ access }: Step): string => access.target.split(' ')[0]!;
 export const stepText = ({ access: { verb, target }, server }: Step): string =>
   server === null ? target : `${verb} ${target}`.trim();
+
+/** Like `stepText`, but renders the key or the name of the advisory lock. The result can contain marks. */
+export function shownStep(step: Step): string {
+  const { verb, names } = step.access;
+  if (names === undefined) return stepText(step);
+  const render = renderer();
+  return [verb, ...names.map((name) => shortened(render('name', name), longestName))].join(' ');
+}
 
 /** Returns the columns to show for each table: those that the finding names, or else those that the calls change. */
 function columnsOf({ run, suspicion: { focus, columns } }: Confirmed): ReadonlyMap<string, readonly string[]> {
@@ -73,7 +85,7 @@ export function placeFinder({ steps }: Run): (step: Step | undefined) => Place |
  * so the statement gets the lines of that one. A run of one call has no queue, and shows the true lines.
  */
 export function withOwnPlaces(run: Run, alone: Run): Run {
-  const sqlOf = ({ commands }: Step): string => commands.map(([sql]) => sql!.replace(/'[^']*'|\b\d+/g, '?')).join();
+  const sqlOf = ({ commands }: Step): string => commands.map(([sql]) => withoutValues(sql!)).join();
   const linesOf = ({ places }: Step): string => JSON.stringify(places);
   const steps = run.steps.map((step) => {
     const fromThere = alone.steps.filter((one) => linesOf(one) === linesOf(step));
@@ -106,7 +118,7 @@ export function stepLines(found: Confirmed, callers: readonly number[]): Line[] 
     if (step.hasQueued) return 'queues a job';
     const isWaiting = step.answeredAt !== undefined || step.result === null;
     const reply = step.server === null ? '' : isWaiting ? 'waits' : replyText(step, columns.get(tableOf(step)));
-    return `${stepText(step)}${reply === '' ? '' : ` → ${reply}`}`;
+    return `${shownStep(step)}${reply === '' ? '' : ` → ${reply}`}`;
   };
   const keyOf = (step: Step): string => `${step.job ?? step.caller} ${textOf(step)}`;
   const seen = new Map<string, number>(

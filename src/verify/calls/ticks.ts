@@ -11,7 +11,7 @@ import { effectItem, type Item } from './rule/items.js';
 import { onlyTexts, type Noise } from './rule/noise.js';
 import { kindOf, writesIn } from './rule/refusals.js';
 import type { Suspicion } from './rule/suspicion.js';
-import { stepText } from './step-lines.js';
+import { shownStep } from './step-lines.js';
 import type { AppTestCase } from './test-case.js';
 
 /** The clocks of two machines can differ by this time in ms. */
@@ -64,7 +64,7 @@ function repeatSuspicion(twice: Run, effect: Item, facts: HandlerFacts, early: E
     ignore: [effect.source],
   };
   if (lock === undefined || (release === undefined && !isBug)) return suspicion;
-  const atOnce = `${suspicion.atOnce}, although it acquires a lock (${stepText(lock)})`;
+  const atOnce = `${suspicion.atOnce}, although it acquires a lock (${shownStep(lock)})`;
   if (release === undefined)
     return { ...suspicion, atOnce: `${atOnce}. A process that ticks a moment later acquires that lock too` };
   const acquires = [lock, second.find((step) => kindOf(step) === kindOf(lock)) ?? []].flat();

@@ -21,6 +21,7 @@ import { noCancel } from '../../base/cancel.js';
 import { delay, nowMs, after, sleep } from '../../base/clock.js';
 import { seededRandom, tokenSource } from '../../base/random.js';
 import { retryPolicy } from '../../base/retry.js';
+import { shownError } from '../../base/outside-data.js';
 import { openBackend, type BackendClient } from '../../backends/open-client.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { keyPrefix } from './case-servers.js';
@@ -202,7 +203,9 @@ async function checkedCall<T>(call: string, limitMs: number, ask: () => Promise<
     if (error instanceof Violation) throw error;
     // Without a session, nothing can be tested. A malformed result fails the test that saw it.
     if (error instanceof InvalidStrategy) throw call === 'open' ? error : new Violation(error.message);
-    throw new Violation(`${call}() threw ${error instanceof Error ? `${error.name}: ${error.message}` : shown(error)}`);
+    throw new Violation(
+      `${call}() threw ${error instanceof Error ? shownError(`${error.name}: ${error.message}`) : shown(error)}`,
+    );
   }
 }
 

@@ -3,6 +3,7 @@ import { hideSecrets } from '../../base/passwords.js';
 import { delay, nowMs } from '../../base/clock.js';
 import { StandstillWatch } from '../../base/standstill.js';
 import { checkOpenFiles } from '../../base/system-errors.js';
+import { shownError } from '../../base/outside-data.js';
 import type { Claims } from '../../contract/index.js';
 import { missingClaims, firstCase, type ConformCase, type Needs } from './types.js';
 import { limits, within } from './limits.js';
@@ -125,7 +126,7 @@ async function attemptCase(
       verdict: 'fail',
       fails: true,
       reason: 'background-error',
-      evidence: `the lock threw an error in the background, for example in a timer: ${hideSecrets(strayErrors[0]!)}`,
+      evidence: `the lock threw an error in the background, for example in a timer: ${shownError(strayErrors[0]!)}`,
     };
   }
   return { found, stalledMs, dependsOnTime: world.dependsOnTime() };
@@ -148,5 +149,5 @@ export function resultOf(error: unknown): AttemptResult {
   if (error instanceof NotApplicable) return { verdict: 'not-applicable', fails: false, evidence: error.message };
   if (error instanceof Undecided) return { verdict: 'undecided', fails: false, evidence: error.message };
   const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  return { verdict: 'error', fails: false, evidence: hideSecrets(text) };
+  return { verdict: 'error', fails: false, evidence: shownError(text) };
 }

@@ -1,5 +1,6 @@
 /** Thrown if the lock fails the test. The message says what happened. */
 import { hideSecrets } from '../../base/passwords.js';
+import { shownError } from '../../base/outside-data.js';
 
 export class Violation extends Error {
   override readonly name = 'Violation';
@@ -62,7 +63,7 @@ function outcomeText(value: unknown): string | null {
   if (typeof kind !== 'string' || kind.length > 20) return null;
   // The code ERR alone does not say what the server has rejected.
   const more = why ?? (failure?.code === 'ERR' ? failure.message : undefined) ?? failure?.code;
-  return typeof more === 'string' ? `"${kind}" (reason: ${more})` : `"${kind}"`;
+  return typeof more === 'string' ? `"${kind}" (reason: ${shownError(more)})` : `"${kind}"`;
 }
 
 function plain(key: string, value: unknown): unknown {
@@ -70,8 +71,9 @@ function plain(key: string, value: unknown): unknown {
   if (typeof value === 'function') return 'function';
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value);
   if (typeof value !== 'string') return value;
+  if (key === 'message') return shownError(value);
   const text = hideSecrets(value);
-  return text.length > 60 && key !== 'message' ? `${text.slice(0, 57)}...` : text;
+  return text.length > 60 ? `${text.slice(0, 57)}...` : text;
 }
 
 /** Returns a duration for a message, such as "for 250 ms" or "without end". */

@@ -46,7 +46,8 @@ const isSameEffect = (one: KeyState, other: KeyState): boolean =>
   one.request!.signature === other.request!.signature;
 
 /** Returns a sentence if no job began after the fault, although one call took the key on a majority of the servers. */
-function refusedMajority({ facts, calls, jobs, writes }: TestCaseHistory, fromMs: number): string | undefined {
+function refusedMajority(history: TestCaseHistory, fromMs: number): string | undefined {
+  const { facts, calls, jobs, writes } = history;
   if (copiesOf(facts) < 3 || jobs.some(({ enteredMs }) => enteredMs >= fromMs)) return undefined;
   for (const { process, calledMs, returnedMs } of calls.filter((call) => call.calledMs >= fromMs)) {
     const own = writes.filter(
@@ -57,7 +58,7 @@ function refusedMajority({ facts, calls, jobs, writes }: TestCaseHistory, fromMs
     const { size } = new Set(takes.map(({ server }) => server));
     const request = takes.at(0)?.request;
     if (request && size > facts.servers / 2 && size < facts.servers)
-      return `The acquire fails although it has a majority: ${sentText(request)} set the key on ${size} of ${facts.servers} servers`;
+      return `The acquire fails although it has a majority: ${sentText(history, request)} set the key on ${size} of ${facts.servers} servers`;
   }
   return undefined;
 }
@@ -89,5 +90,5 @@ export function contrastOf(
   const [here, there] = [writesOf(failing).filter(({ atMs }) => atMs <= untilMs), writesOf(passing)];
   const extra = here.find((state) => !there.some((other) => isSameEffect(state, other)));
   if (extra?.request == null) return undefined;
-  return `${without}, this does not happen: ${senderOf(failing, extra.request)} sent ${sentText(extra.request)}, which ${effects[extra.change][1]} the key`;
+  return `${without}, this does not happen: ${senderOf(failing, extra.request)} sent ${sentText(failing, extra.request)}, which ${effects[extra.change][1]} the key`;
 }

@@ -1,5 +1,6 @@
 /** Writes the sentences of a finding from recorded facts: the command, its sender, its source line and its effect. */
 import { formatMs } from '../../base/units.js';
+import { numbered } from '../../base/placeholders.js';
 import { ruleTexts } from '../../contract/finding-names.js';
 import { firstSendOf } from '../test-cases/exclusion.js';
 import { hasFailed, requestsOf, type TestCaseHistory, type Job, type Request } from '../test-cases/history.js';
@@ -8,7 +9,7 @@ import { localPredecessorOf, sentNothing } from '../test-cases/local-handoff.js'
 import { lockNames, type TestCase } from '../test-cases/test-case.js';
 import { isFailedCall, type Cause, type Violation } from '../test-cases/violation.js';
 import { commonToken, differentKeys, usesUnwatchedKey } from './identity.js';
-import { effects, senderOf, sentByText, sentText, shortTokens } from './words.js';
+import { effects, senderOf, sentByText, sentText, wordText } from './words.js';
 import type { Condition, InjectedFault } from './condition.js';
 import { bothReadText, ranTwiceText } from './request-order.js';
 import { describeFailedCall, describeThrowAfterExpiry } from './failed-call-text.js';
@@ -155,11 +156,12 @@ function exclusionFacts(history: TestCaseHistory, violation: Violation): readonl
   const answer = isDoubtful && `The acquire function returned ${job.doubtful}, and any truthy result counts as success`;
   const [later, earlier] = holders;
   const keys = later && earlier && differentKeys(history, earlier, later);
-  const different = keys && `they used different keys for one lock: ${keys.map(shortTokens).join(' and ')}`;
+  const different =
+    keys && `they used different keys for one lock: ${keys.map((key) => wordText(history, 'name', key)).join(' and ')}`;
   if (cause?.kind === 'not-taken' && request !== undefined && different !== undefined)
     return [different, sentByText(history, request)];
   const token = commonToken(history, violation);
-  const same = token !== undefined && `Both had the same token: ${shortTokens(token)}`;
+  const same = token !== undefined && `Both had the same token: ${wordText(history, 'value', token)}`;
   if (cause !== undefined) return [causeText(history, cause, request, ms ?? 0), same, answer];
   return [
     ms !== undefined && `${clients[1]}'s call returned after ${formatMs(ms)}, while its job was still running`,
@@ -171,7 +173,7 @@ function exclusionFacts(history: TestCaseHistory, violation: Violation): readonl
 function causeText(history: TestCaseHistory, cause: Cause, request: Request | undefined, ms: number): string {
   const { client } = cause.job.call;
   const { facts, ttlMs } = history;
-  const from = request === undefined ? '' : `: ${sentText(request)}`;
+  const from = request === undefined ? '' : `: ${sentText(history, request)}`;
   switch (cause.kind) {
     case 'changed':
       return changeText(history, cause, request!, ms);
@@ -183,9 +185,12 @@ function causeText(history: TestCaseHistory, cause: Cause, request: Request | un
       if (request === undefined)
         return `${began}, although none of its commands had reached ${facts.serverName ?? 'Redis'}`;
       const key = facts.keys[cause.job.call.lock];
-      if (key != null && usesUnwatchedKey(history, cause.job)) return `${began} without the key ${key}${from}`;
+      if (key != null && usesUnwatchedKey(history, cause.job))
+        return `${began} without the key ${wordText(history, 'name', key)}${from}`;
       const token =
-        cause.sharedToken === null ? '' : `. The key already held the same token: ${shortTokens(cause.sharedToken)}`;
+        cause.sharedToken === null
+          ? ''
+          : `. The key already held the same token: ${wordText(history, 'value', cause.sharedToken)}`;
       return `${began}, although its last command had not acquired the lock${from}${token}`;
     }
     case 'expired':
@@ -267,18 +272,21 @@ function lockedOutBy(history: TestCaseHistory, request: Request): string {
 function lastWords(history: TestCaseHistory, client: string): string {
   const { process } = history.calls.find((call) => call.client === client)!;
   const last = requestsOf(history, process, 0, Infinity).at(-1);
-  return last === undefined ? 'Its process never sent a command' : `Its process sent nothing after ${sentText(last)}`;
+  return last === undefined
+    ? 'Its process never sent a command'
+    : `Its process sent nothing after ${sentText(history, last)}`;
 }
 
-function leftKeys({ leftKeys: keys }: TestCaseHistory): Sentence {
-  const names = keys.filter(({ expiresInMs }) => expiresInMs === null).map(({ name }) => shortTokens(name));
-  return names.length > 0 && `These keys were still there, without an expiry: ${names.slice(0, 3).join(', ')}`;
+function leftKeys(history: TestCaseHistory): Sentence {
+  const kept = history.leftKeys.filter(({ expiresInMs }) => expiresInMs === null).slice(0, 3);
+  const names = kept.map(({ name }) => wordText(history, 'name', name));
+  return names.length > 0 && `These keys were still there, without an expiry: ${names.join(', ')}`;
 }
 
 /** Describes a lock that stays taken for `ms` after its job, and the commands that the job's process sent meanwhile. */
 export function keptText(history: TestCaseHistory, job: Job, ms: number): Explained {
   const [summary, ...observed] = keptFacts(history, job, ms);
-  return explained(summary, { observed });
+  return numbered(explained(summary, { observed }));
 }
 
 function keptFacts(history: TestCaseHistory, job: Job, ms: number): readonly [summary: string, ...facts: Sentence[]] {
@@ -295,7 +303,8 @@ function keptFacts(history: TestCaseHistory, job: Job, ms: number): readonly [su
       opening,
       history.requests.length > 0 &&
         `Its client sends no command ${call.returnedMs > leftMs + ms / 2 ? 'in this time' : 'before the call returns'}`,
-      beside.length > 1 && `Another client of the same process sends ${sentText(beside[0]!)} ${beside.length} times`,
+      beside.length > 1 &&
+        `Another client of the same process sends ${sentText(history, beside[0]!)} ${beside.length} times`,
     ];
   }
   const words = request.commands.flat();
@@ -305,12 +314,12 @@ function keptFacts(history: TestCaseHistory, job: Job, ms: number): readonly [su
   );
   return [
     opening,
-    `After the job, its client sends ${sentText(request)}`,
+    `After the job, its client sends ${sentText(history, request)}`,
     key != null &&
       other !== undefined &&
       !words.includes(key) &&
       take !== undefined &&
-      `This command uses the key ${other}, but the lock was acquired with the key ${key}: ${sentText(take)}`,
+      `This command uses the key ${wordText(history, 'value', other)}, but the lock was acquired with the key ${wordText(history, 'name', key)}: ${sentText(history, take)}`,
   ];
 }
 

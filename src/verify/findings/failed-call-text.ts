@@ -28,7 +28,7 @@ export function describeFailedCall(
     `${call.client} ${action} ${formatMs(ms)} after the server had granted or renewed its lease of ${formatMs(history.ttlMs)}`,
     // Servers without a proxy have no recorded requests at all.
     request === undefined && history.requests.length > 0 && 'It then sent no command',
-    request !== undefined && request !== lastChange?.request && `It then sent ${sentText(request)}`,
+    request !== undefined && request !== lastChange?.request && `It then sent ${sentText(history, request)}`,
     cause === undefined && lastChangeText(history, lastChange),
     failure.error !== null && `The error was: ${errorText(failure.error)}`,
   ];

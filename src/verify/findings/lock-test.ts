@@ -1,4 +1,5 @@
 /** Converts the raw result of a bug search into the `LockTest` object that reports show. */
+import { shownNames } from '../../base/outside-data.js';
 import {
   troubles,
   type LockFinding,
@@ -92,8 +93,8 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     ...(learned.replicaWait && { replicaWait: learned.replicaWait }),
     ...(learned.leases && { leases: learned.leases }),
     ...(Number(learned.database) > 0 && { database: Number(learned.database) }),
-    keyParts,
-    standingSuffixes,
+    keyParts: keyParts && shownNames(keyParts),
+    standingSuffixes: shownNames(standingSuffixes),
     usedServers,
   };
 }

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { markOf, numbered } from '../../base/placeholders.js';
 import type { TestCaseVerdict } from '../test-cases/evaluate.js';
 import { Written } from '../test-cases/written.testing.js';
 import { eventsOf } from './trace-lines.js';
@@ -15,4 +16,11 @@ it('puts the traffic with ZooKeeper or etcd into a trace, with its sender, and m
     { kind: 'command', atMs: 1, text: 'A sends exists /a → OK (2 times)' },
     { kind: 'command', atMs: 3, text: 'A sends exists /a → no-node' },
   ]);
+});
+
+it('merges repeats that differ in a hidden value, without naming one of them', () => {
+  const { history } = new Written().works('A', 10, 20, { calledMs: 0 });
+  for (const atMs of [1, 2]) history.observed.push({ process: 1, atMs, text: `${markOf('a')} ${markOf(`${atMs}`)}` });
+  const events = eventsOf(history, null, { refusals: [] } as unknown as TestCaseVerdict, null);
+  expect(numbered(events[0].text)).toBe('A <1> ? (2 times)');
 });

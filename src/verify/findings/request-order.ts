@@ -73,7 +73,7 @@ export function bothReadText(history: TestCaseHistory, { rule, clients, atMs }: 
   const second = readAndWrite(history, later, first);
   if (first.length === 0 || second.length === 0) return undefined;
   if (!isReadFirst(history, first, second) || !isReadFirst(history, second, first)) return undefined;
-  return `Both read before either wrote: ${sentText(second[0])}, then ${sentText(second[1])}`;
+  return `Both read before either wrote: ${sentText(history, second[0])}, then ${sentText(history, second[1])}`;
 }
 
 export function ranTwiceText(history: TestCaseHistory, { atMs, request, cause }: Violation): string | undefined {
@@ -87,5 +87,5 @@ export function ranTwiceText(history: TestCaseHistory, { atMs, request, cause }:
   const repeat = history.requests.find((one) => texts.has(one.commands.join()) && isRepeat(one));
   // The sentence about a changed lock says "a second time" itself.
   if (repeat === undefined || (repeat === request && cause?.kind === 'changed')) return undefined;
-  return `A command ran twice: after a lost reply, ${senderOf(history, repeat)} resent ${sentText(repeat)}`;
+  return `A command ran twice: after a lost reply, ${senderOf(history, repeat)} resent ${sentText(history, repeat)}`;
 }

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
+import { generalized } from '../../base/placeholders.js';
 import type { Place } from '../../user-code/user-code.js';
 import type { TraceEvent } from '../../contract/index.js';
 import { faultKinds, serversText } from '../test-cases/faults.js';
@@ -20,7 +21,7 @@ import type { Violation } from '../test-cases/violation.js';
 import { failureText } from './failed-call-text.js';
 import { usesUnwatchedKey } from './identity.js';
 import { localPredecessorOf, sentNothing } from '../test-cases/local-handoff.js';
-import { effects, faultText, namesIn, displayText, senderOf, shortTokens, whoIn } from './words.js';
+import { effects, faultText, namesIn, requestText, senderOf, whoIn } from './words.js';
 
 const mostEvents = 16;
 
@@ -85,7 +86,8 @@ function withoutRepeats(events: readonly Traced[]): readonly Traced[] {
     open.set(event.sameAs, run);
   }
   return runs.map((run) => {
-    const text = run.length === 1 ? run[0].text : `${run[0].text} (${run.length} times)`;
+    const common = run.reduce((shown, { text }) => generalized(shown, text), run[0].text);
+    const text = run.length === 1 ? common : `${common} (${run.length} times)`;
     return { ...run[0], text, isKey: run.some(({ isKey }) => isKey) };
   });
 }
@@ -130,8 +132,8 @@ function otherEvents(history: TestCaseHistory, violation: Violation | null): rea
       };
     }),
     ...history.observed.map((one): Traced => {
-      const text = `${senderOf(history, one)} ${shortTokens(hideSecrets(one.text))}`;
-      return { kind: 'command', atMs: one.atMs, text, sameAs: text };
+      const text = `${senderOf(history, one)} ${one.text}`;
+      return { kind: 'command', atMs: one.atMs, text, sameAs: generalized(text) };
     }),
     ...history.agings.flatMap(({ atMs, row }): Traced[] => {
       const text = `lockbench ages the lock's row in the table ${row?.table} by four years`;
@@ -159,7 +161,7 @@ function requestEvents(
   const isSeveral = history.facts.servers > 1;
   if (copiesOf(history.facts) > 1 && !isCause) return [];
   const who = senderOf(history, request);
-  const text = `${who} ${request.fate === 'hold-command' ? 'has sent' : 'sends'} ${displayText(request)}${isSeveral ? ` on server ${server + 1}` : ''}`;
+  const text = `${who} ${request.fate === 'hold-command' ? 'has sent' : 'sends'} ${requestText(history, request)}${isSeveral ? ` on server ${server + 1}` : ''}`;
   const isUsual =
     (change === undefined && !hasFailed(request)) ||
     change?.change === 'extended' ||

@@ -61,15 +61,15 @@ describe('a failed call', () => {
       summary: 'release throws, although no fault was injected',
       observed:
         'A called release 390ms after the server had granted or renewed its lease of 1.00s. ' +
-        'It then sent EVAL … 1 the-lock token-A → 0 (lock.mjs:1). ' +
-        'The last change of the key: client A sent SET the-lock token-A → OK (lock.mjs:3), which created it. ' +
+        'It then sent script() the-lock <1> → 0 (lock.mjs:1). ' +
+        'The last change of the key: client A sent SET the-lock <1> → OK (lock.mjs:3), which created it. ' +
         'The error was: Error: not held (lock.mjs:9)',
     });
     expect(finding.story?.events?.at(-1)?.text).toBe("A's release throws");
   });
 
   it.each([
-    [releases(overwritten()), "Client A sent SET the-lock data → OK (lock.mjs:3), which overwrote A's lock"],
+    [releases(overwritten()), "Client A sent SET the-lock <1> → OK (lock.mjs:3), which overwrote A's lock"],
     [releases(holder().deletes('A', 50)), "Client A sent DEL the-lock → 1 (lock.mjs:7), which deleted A's lock"],
     [
       releases(holder().extends('A', 50, 'A', 1)),
@@ -201,7 +201,7 @@ it('says that both clients read first only if they did', async () => {
     [early, late].map((one) => traced(one.holds('B', 20, 200, { calledMs: 9 }))),
   );
   expect(race.finding.text).toContain(
-    'Both read before either wrote: GET the-lock → nil (lock.mjs:1), then SET the-lock token-B → OK (lock.mjs:3)',
+    'Both read before either wrote: GET the-lock → nil (lock.mjs:1), then SET the-lock <1> → OK (lock.mjs:3)',
   );
   expect(other.finding.text).not.toContain('Both read');
 });
@@ -269,4 +269,11 @@ it('does not say that a client acquired the lock if it took over from a job of i
     'A acquires the lock',
     'B starts its job without sending a command, after A in the same process',
   ]);
+});
+
+it('numbers the tokens of a finding and its trace together', async () => {
+  const [{ finding }] = await traced(new Written().holds('A', 10, 500).holds('B', 20, 200, { calledMs: 19 }));
+  expect(finding.text).toContain('B sent SET the-lock <1> → OK');
+  const sent = (finding.story?.events ?? []).flatMap(({ kind, text }) => (kind === 'command' ? text : []));
+  expect(sent.slice(0, 2)).toEqual(['A sends SET the-lock <2> → OK', 'B sends SET the-lock <1> → OK']);
 });

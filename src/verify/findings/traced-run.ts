@@ -1,5 +1,6 @@
 /** Turns the record of a test run into findings with their traces. */
 import { relative } from 'node:path';
+import { numbered } from '../../base/placeholders.js';
 import { isBugName, bugRules } from '../../contract/finding-names.js';
 import type { LockFinding, LockFindingName, TestCaseTrace, Trouble } from '../../contract/index.js';
 import type { Place } from '../../user-code/user-code.js';
@@ -92,7 +93,7 @@ export async function tracedRunOf(plan: TestCase, history: TestCaseHistory, setu
       kind: suspect.kind,
       ...describe(plan, history, violation, replayed),
       ...(ms === undefined || ms === Infinity ? {} : { ms: Math.round(ms) }),
-      ...(request === undefined ? {} : { command: requestText(request) }),
+      ...(request === undefined ? {} : { command: requestText(history, request) }),
       ...(place === null ? {} : { place: placeText(place), file: relative('', place.file) }),
       ...(error == null ? {} : { error: error.text }),
       ...(history.facts.serverName === undefined ? {} : { server: history.facts.serverName }),
@@ -109,9 +110,11 @@ export async function tracedRunOf(plan: TestCase, history: TestCaseHistory, setu
       hasFault: plan.faults.length > 0,
     });
   }
+  // The replay of a test case prints its findings above its trace, so they share their placeholders.
+  const [shown, story] = numbered([findings.map(({ finding }) => finding), traceOf(null)] as const);
   return {
-    story: traceOf(null),
-    findings,
+    story,
+    findings: findings.map((one, at) => ({ ...one, finding: shown[at] })),
     isUndecided: findings.length === 0 && hasNoResult(history),
     times: timesOf(history),
   };

@@ -48,9 +48,9 @@ it('says that the acquire sent no command, but only if commands are recorded', (
 it('shows the commands of the acquire with their replies, and counts repeats', () => {
   expect(hintFor(failedAcquire([set, '+OK'], [set, '$-1'], [set, '$-1'])).split('\n')).toEqual([
     'The first acquire sent and received:',
-    '  SET the-lock token NX → OK (lock.mjs:3)',
-    '  SET the-lock token NX → nil (lock.mjs:3) (2 times)',
-    "The lock's own code had already written that key: SET the-lock token NX → OK (lock.mjs:3)",
+    '  SET the-lock <1> NX → OK (lock.mjs:3)',
+    '  SET the-lock <1> NX → nil (lock.mjs:3) (2 times)',
+    "The lock's own code had already written that key: SET the-lock <1> NX → OK (lock.mjs:3)",
   ]);
 });
 
@@ -103,7 +103,7 @@ it.each<[string, Sent[], string | undefined]>([
 
 it.each<[Sent[], string | undefined]>([
   [[['SET the-lock 0', '+OK']], 'written that key: SET the-lock 0 → OK (lock.mjs:3)'],
-  [[['EVAL code 1 the-lock', ':1']], 'run a script on that key: EVAL … 1 the-lock → 1 (lock.mjs:1)'],
+  [[['EVAL code 1 the-lock', ':1']], 'run a script on that key: script() the-lock → 1 (lock.mjs:1)'],
   [[['SET other-key 0', '+OK']], undefined],
   [[['GET the-lock', '$1\r\n0']], undefined],
   [[['SET the-lock 0', '-READONLY']], undefined],

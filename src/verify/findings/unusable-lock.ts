@@ -1,4 +1,5 @@
 /** Explains why a lock does not work even for one client without a fault, with the commands that its acquire sent. */
+import { numbered } from '../../base/placeholders.js';
 import { LockbenchError } from '../../contract/index.js';
 import { lastErrorReply } from '../test-cases/error-reply.js';
 import { requestsOf, type Call, type TestCaseHistory, type Request } from '../test-cases/history.js';
@@ -24,7 +25,7 @@ export function refuseUnusable(history: TestCaseHistory, seesCommands: boolean):
   const refuse = (message: string, guess: string | null): never => {
     const evidence = jobs.length === 0 ? evidenceLines(history, requests) : [];
     const lines = [...trace, ...(evidence.length > 0 || guess === null ? evidence : [guess])];
-    throw new LockbenchError('BAD_PLUGIN', message, lines.join('\n'));
+    throw new LockbenchError('BAD_PLUGIN', message, numbered(lines.join('\n')));
   };
   if (error === null) return refuse(what, advice);
   const place = error.place === null ? '' : `${error.place.file}:${error.place.line}: `;
@@ -69,7 +70,8 @@ function keysOf([name = '', ...rest]: readonly string[]): readonly string[] {
 }
 
 /** Names the command that wrote the key of a refused acquire. The servers were empty when the lock was loaded. */
-function earlierWriteText({ requests: all }: TestCaseHistory, requests: readonly Request[]): string | null {
+function earlierWriteText(history: TestCaseHistory, requests: readonly Request[]): string | null {
+  const all = history.requests;
   for (const refused of requests) {
     const keys = refused.commands.flatMap((words, at) => (isRefusal(refused.answers[at]) ? keysOf(words) : []));
     for (const earlier of all.slice(0, all.indexOf(refused)).filter(({ server }) => server === refused.server)) {
@@ -80,7 +82,7 @@ function earlierWriteText({ requests: all }: TestCaseHistory, requests: readonly
       if (at < 0) continue;
       const write = { ...earlier, commands: [earlier.commands[at]], answers: [earlier.answers[at]] };
       const verb = scriptCommand.test(write.commands[0][0]) ? 'run a script on' : 'written';
-      return `The lock's own code had already ${verb} that key: ${sentText(write)}`;
+      return `The lock's own code had already ${verb} that key: ${sentText(history, write)}`;
     }
   }
   return null;
@@ -122,13 +124,14 @@ function firstAttempt(history: TestCaseHistory): readonly [Call | undefined, rea
   return [calls.at(0), []];
 }
 
-function traceLines({ calls, facts }: TestCaseHistory, call: Call, requests: readonly Request[]): string[] {
+function traceLines(history: TestCaseHistory, call: Call, requests: readonly Request[]): string[] {
+  const { calls, facts } = history;
   if (requests.length === 0) return ['The acquire sent no command to the server, not counting connection setup.'];
   const counts = new Map<string, { readonly text: string; count: number }>();
   for (const request of requests) {
     // A client can send its login in the same packet as its first command.
     const commands = request.commands.filter(([name]) => !/^(AUTH|HELLO)$/i.test(name));
-    const text = `${sentText({ ...request, commands })}${facts.servers > 1 ? ` on server ${request.server + 1}` : ''}`;
+    const text = `${sentText(history, { ...request, commands })}${facts.servers > 1 ? ` on server ${request.server + 1}` : ''}`;
     // Retries can differ in their token, so they are compared without their arguments.
     const key = JSON.stringify([request.server, request.signature, request.commands[0][1], request.answers]);
     counts.getOrInsert(key, { text, count: 0 }).count += 1;

@@ -1,84 +1,69 @@
 /** Formats the requests, clients and faults of a test run. */
 import { basename } from 'node:path';
-import { hideSecrets } from '../../base/passwords.js';
+import { contentOf } from '../../backends/redis/redis-conversation.js';
+import type { Reply } from '../../backends/shared/conversation.js';
+import { decoded, noteScripts, trafficTexts } from '../../backends/shared/exchange-text.js';
+import { renderer, type Render } from '../../base/outside-data.js';
 import { formatMs } from '../../base/units.js';
-import { countOf } from '../../base/words.js';
+import { shortened } from '../../base/words.js';
 import type { LockError, Place } from '../../user-code/user-code.js';
 import { faultKinds } from '../test-cases/faults.js';
 import type { TestCaseHistory, Request } from '../test-cases/history.js';
+import { epochMs, supplied } from '../test-cases/test-case.js';
 
 const maxCommandLength = 80;
 const maxStatementLength = 110;
-const maxErrorLength = 300;
+/** A statement with parameters is cut earlier, to leave room for them. */
+const maxSqlLength = 60;
 
 export function placeText(place: Place): string {
   return `${basename(place.file)}:${place.line}`;
 }
 
-/** Formats an error as one line without a full stop, followed by its source line. */
+/** Formats an error without a full stop, followed by its source line. */
 export function errorText({ text, place }: LockError): string {
-  const line = shortened(text.trim().replaceAll(/\s+/g, ' ').replace(/\.$/, ''), maxErrorLength);
+  const line = text.replace(/\.$/, '');
   return place === null ? line : `${line} (${placeText(place)})`;
 }
 
-/** Formats a request and its reply, for example as "del the-lock → 1". */
-export function requestText({ commands, answers, fate }: Request): string {
-  const text = shortTokens(commands.map(commandText).join('; ')).replaceAll(/\s+/g, ' ').trimEnd();
-  const isSql = /\s/.test(commands[0]?.[0] ?? '');
-  const reply = answers.find((one) => one.startsWith('-')) ?? answers.at(-1) ?? '';
-  let answer = fate === 'refuse' ? 'an error' : answerText(reply);
+/** Returns the renderer for a test run. The numbers that lockbench knows there are its TTL and the fencing tokens. */
+function rendererOf({ ttlMs, isVirtual, jobs }: TestCaseHistory): Render {
+  const counters = jobs.flatMap(({ fence }) => fence ?? []);
+  return renderer({ ...supplied, durationsMs: [ttlMs], counters, ...(isVirtual && { nowMs: epochMs }) });
+}
+
+/** Renders a key or a token from the bytes of a request. The result can contain marks. */
+export function wordText(history: TestCaseHistory, meaning: 'name' | 'value', bytes: string): string {
+  return shortened(rendererOf(history)(meaning, decoded(bytes)), maxCommandLength);
+}
+
+/** Decodes an answer, which a history has in the Redis protocol even if it came from PostgreSQL. */
+function replyOf(answer: string, isSql: boolean): Reply | undefined {
+  if (answer === '') return undefined;
+  const reply = contentOf(answer);
+  if (!isSql || reply.kind !== 'value' || /^(OK|no row)$/.test(reply.value)) return reply;
   // Without its unit, the row count of `INSERT … RETURNING id` would look like the id.
-  if (isSql && fate !== 'refuse' && reply.startsWith(':')) answer = countOf(Number(answer), 'row');
-  return `${shortened(text, isSql ? maxStatementLength : maxCommandLength)} → ${answer}`;
+  if (reply.meaning === 'number') return { kind: 'rows', command: '', count: Number(reply.value), cells: [] };
+  return { kind: 'value', value: reply.value };
 }
 
-/** Like `requestText`, but with Redis command names in capitals, so that they stand out in a sentence. */
-export function displayText(request: Request): string {
-  const commands = request.commands.map(([name = '', ...rest]) => [
-    /^\w+$/.test(name) ? name.toUpperCase() : name,
-    ...rest,
-  ]);
-  return requestText({ ...request, commands });
-}
-
-/** Decodes bytes from the wire, and masks their secrets before anything cuts them. */
-const readableText = (bytes: string): string => hideSecrets(Buffer.from(bytes, 'latin1').toString());
-
-function shortened(text: string, length: number): string {
-  return text.length > length ? `${text.slice(0, length)}…` : text;
-}
-
-function commandText(words: readonly string[]): string {
-  const [name = '', second = '', ...rest] = words.map(readableText);
-  // For SQL, the first element is the whole statement, and the other elements are its parameters.
-  if (/\s/.test(name.trim()))
-    return words.length === 1
-      ? name
-      : `${shortened(name.trim().replaceAll(/\s+/g, ' '), 60)} with ${[second, ...rest].join(', ')}`;
-  // Omit the script text of EVAL, because it is long and the arguments are more informative.
-  return (/^EVAL/i.test(name) ? [name, '…', ...rest] : [name, second, ...rest]).join(' ').trimEnd();
-}
-
-function answerText(answer: string): string {
-  const [first = '', second = ''] = readableText(answer).split('\r\n');
-  if (first === '') return 'no reply';
-  if (first === '$-1' || first === '*-1' || first === '_') return 'nil';
-  // Shows a short list of one-line answers, such as those of EXEC, because they say whether the lock was taken.
-  if (/^\*[1-3]\r\n(([:+].*|_|\$-1)\r\n)+$/.test(answer))
-    return `[${answer.split('\r\n').slice(1, -1).map(answerText).join(', ')}]`;
-  if (/^[*>]/.test(first)) return `a list of ${first.slice(1)}`;
-  return (first.startsWith('$') ? shortTokens(second) : first.slice(1)).slice(0, maxCommandLength);
-}
-
-/** Shortens long hex tokens to the form "1a2b…3c4d". Keeps the last digits, because they may be a counter. */
-export function shortTokens(text: string): string {
-  return text.replaceAll(/\b(?=\d*[a-f-])([\da-f]{4})[\da-f-]{16,}([\da-f-]{4})/g, '$1…$2');
+/** Formats a request and its reply, for example as "DEL the-lock → 1". The result can contain marks. */
+export function requestText(history: TestCaseHistory, { commands, answers, fate }: Request): string {
+  const isSql = /[^\w.]/.test(commands[0]?.[0] ?? '');
+  const scripts = new Map<string, string>();
+  // Only the text of a script says what its hash stands for.
+  if (commands.some(([name]) => /^EVALSHA/i.test(name))) for (const one of history.requests) noteScripts(one, scripts);
+  const wording = { render: rendererOf(history), scripts, longestStatement: maxSqlLength };
+  const reply = replyOf(answers.find((one) => one.startsWith('-')) ?? answers.at(-1) ?? '', isSql);
+  const texts = trafficTexts(isSql ? 'postgres' : 'redis', commands, reply, wording);
+  const answer = fate === 'refuse' ? 'an error' : shortened(texts.reply, maxCommandLength);
+  return `${shortened(texts.command, isSql ? maxStatementLength : maxCommandLength)} → ${answer}`;
 }
 
 /** Formats a request with its source line, for example as "DEL the-lock → 1 (lock.mjs:11)". */
-export function sentText(request: Request): string {
+export function sentText(history: TestCaseHistory, request: Request): string {
   const { place } = request.sender;
-  return `${displayText(request)}${place === null ? '' : ` (${placeText(place)})`}`;
+  return `${requestText(history, request)}${place === null ? '' : ` (${placeText(place)})`}`;
 }
 
 /** Returns the clients of a process that have asked for the lock by `untilMs`. */
@@ -106,7 +91,7 @@ export function senderOf(history: TestCaseHistory, sent: Pick<Request, 'process'
 
 /** Formats a request with its sender, for example as "client A sent DEL the-lock → 1 (lock.mjs:11)". */
 export function sentByText(history: TestCaseHistory, request: Request): string {
-  return `${request.sender.client === null ? '' : 'client '}${senderOf(history, request)} sent ${sentText(request)}`;
+  return `${request.sender.client === null ? '' : 'client '}${senderOf(history, request)} sent ${sentText(history, request)}`;
 }
 
 export function faultText(

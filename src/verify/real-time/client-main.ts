@@ -1,10 +1,12 @@
 /** Entry point of a child process that runs a user's lock. A separate process lets tests pause and kill the clients. */
 import { LockTraffic } from '../../backends/lock-traffic.js';
-import { commandText, replyText } from '../../backends/shared/exchange-text.js';
+import { exchangeTexts } from '../../backends/shared/exchange-text.js';
 import type { Exchange } from '../../backends/shared/exchanges.js';
 import { exitWithParent, sendToParentNow } from '../../user-code/child-process.js';
 import { interceptWallClock, stepWallClock } from '../../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
+import { renderer, type Render } from '../../base/outside-data.js';
+import { marking } from '../../base/placeholders.js';
 import { watchUnseenCode } from '../../user-code/guard/started-code.js';
 import { loadLockModule, whyNoLock } from '../../user-code/lock-file.js';
 import { errorOf, replaceExit, type LockError } from '../../user-code/user-code.js';
@@ -35,16 +37,24 @@ function report(message: FromClient): void {
   sendToParentNow(message);
 }
 
-function reportExchange(one: Exchange): void {
-  const action = one.request === null ? 'is notified:' : `sends ${commandText(one)} →`;
-  report({ kind: 'exchanged', atMs: nowMs(), text: `${action} ${replyText(one)}` });
+function reportExchange(one: Exchange, render: Render): void {
+  const { command, reply } = exchangeTexts(one, render);
+  const action = one.request === null ? 'is notified:' : `sends ${command} →`;
+  report({ kind: 'exchanged', atMs: nowMs(), text: `${action} ${reply}` });
 }
 
-async function open({ strategy, servers, endpoints, warmUpName, clients }: OpenRequest): Promise<void> {
+async function open(request: OpenRequest): Promise<void> {
+  const { strategy, servers, endpoints, namePrefix, warmUpName, clients } = request;
+  marking.secret = request.markSecret;
+  // The parent finds the test case of a command by the prefix of its lock name.
+  const render = renderer({ names: `${RegExp.escape(namePrefix)}\\d+-` });
   const connected = nameServers(strategy, servers, (error) => report({ kind: 'refused', error: errorData(error) }));
   const endRecording = recordSentCommands();
   if (['zookeeper', 'etcd'].includes(strategy.backend))
-    new LockTraffic(endpoints, strategy.backend).observer = { beforeChange() {}, ended: reportExchange };
+    new LockTraffic(endpoints, strategy.backend).observer = {
+      beforeChange() {},
+      ended: (one) => reportExchange(one, render),
+    };
   const opened = await (await loadLockModule(strategy.file!))!(servers);
   const wrong = whyNoLock(opened);
   if (wrong !== null) return report({ kind: 'crashed', error: { text: wrong, place: null } });

@@ -5,6 +5,7 @@ import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { Child } from '../../user-code/child-process.js';
 import { after } from '../../base/clock.js';
 import { documentPath } from '../../base/documents.js';
+import { marking } from '../../base/placeholders.js';
 import { loadLimitMs } from '../../user-code/load-limit.js';
 import type { LockError } from '../../user-code/user-code.js';
 import { fromErrorData } from '../../contract/errors.js';
@@ -77,7 +78,7 @@ export class ClientProcess {
     );
 
   async #open(warmUpName: string): Promise<Opened> {
-    const { strategy, endpoints, hasProxies } = this.setup;
+    const { strategy, endpoints, hasProxies, namePrefix } = this.setup;
     const result = new Promise<Opened | LockError>((resolve) => (this.#onOpened = resolve));
     if (hasProxies)
       this.proxies = await Promise.all(
@@ -87,7 +88,8 @@ export class ClientProcess {
       hasProxies ? this.proxies.map(({ endpoint }) => endpoint) : endpoints,
       strategy.backend,
     );
-    this.#child.send({ kind: 'open', strategy, servers, endpoints, warmUpName, clients: this.clients });
+    const naming = { namePrefix, warmUpName, markSecret: marking.secret };
+    this.#child.send({ kind: 'open', strategy, servers, endpoints, ...naming, clients: this.clients });
     const openLimitMs = loadLimitMs() + warmUpLimitMs;
     const stop = after(openLimitMs, () =>
       this.#onOpened({

@@ -11,6 +11,10 @@ export interface OpenRequest {
   readonly strategy: LockSource;
   readonly servers: LockServers;
   readonly endpoints: readonly NodeEndpoint[];
+  /** Prefix of the lock names in all test cases. */
+  readonly namePrefix: string;
+  /** Makes the marks of hidden values equal in all processes. Never stored. */
+  readonly markSecret: string;
   /** A unique lock name. The process acquires this lock once at startup, to open its connections. */
   readonly warmUpName: string;
   /** Maximum number of concurrent clients. For an `exec:` lock, each client gets its own external program. */

@@ -5,6 +5,7 @@ import { errorOf, type LockError } from '../../user-code/user-code.js';
 import type { HandleLock, ModuleLock } from '../../contract/index.js';
 import { noteCaught } from './crash.js';
 import type { FailedCall } from './history.js';
+import { supplied } from './test-case.js';
 
 export interface CallOrder {
   readonly name: string;
@@ -109,7 +110,7 @@ export async function runCall(
       return result;
     } catch (thrown) {
       if (thrown instanceof ExtensionRefused) return false;
-      reportFailure({ operation, calledMs, result: null, error: errorOf(thrown) });
+      reportFailure({ operation, calledMs, result: null, error: errorOf(thrown, supplied) });
       throw thrown;
     }
   };
@@ -158,7 +159,7 @@ export async function runCall(
     }
   } catch (thrown) {
     noteCaught(thrown);
-    if (!(thrown instanceof JobFailure)) error = errorOf(thrown);
+    if (!(thrown instanceof JobFailure)) error = errorOf(thrown, supplied);
   }
   if ('withLock' in lock && error !== null && succeededMs !== null)
     reportFailure({ operation: 'withLock', calledMs: succeededMs, result: null, error });

@@ -1,5 +1,6 @@
 /** Finds out how an error has ended a client process. */
 import { errorOf, ExitCall, type LockError } from '../../user-code/user-code.js';
+import { supplied } from './test-case.js';
 
 export type CrashKind = 'rejection' | 'exception' | 'error-event';
 
@@ -29,5 +30,5 @@ export function crashOf(error: unknown, isRejection: boolean): Crash {
   if (error instanceof ExitCall) return errorOf(error);
   const kind = isRejection ? 'rejection' : 'exception';
   const wasCaught = error instanceof Object && caught.has(error);
-  return { ...errorOf(error), kind: isUnheardEvent(error) ? 'error-event' : kind, wasCaught };
+  return { ...errorOf(error, supplied), kind: isUnheardEvent(error) ? 'error-event' : kind, wasCaught };
 }

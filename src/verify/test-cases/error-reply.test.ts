@@ -14,8 +14,11 @@ it.each([
   }),
   [['-NOPERM No permissions to access a key'], 'NOPERM No permissions to access a key'],
   [['-OOM no memory', '-WRONGPASS invalid pair\r\n', '-NOSCRIPT No matching script'], 'WRONGPASS invalid pair'],
-  [["-ERR unknown command 'auth', with args beginning with: 'other'"], "ERR unknown command 'auth'"],
-  [["-ERR Syntax error in HELLO option 's3cret'"], 'ERR Syntax error in HELLO option'],
+  [
+    ["-ERR unknown command 'auth', with args beginning with: 'other'"],
+    "ERR unknown command 'auth', with args beginning with: '?'",
+  ],
+  [["-ERR Syntax error in HELLO option 's3cret'"], "ERR Syntax error in HELLO option '?'"],
 ])('after the replies %j, the last error is %s', (answers, text) => {
   expect(lastErrorReply([{ answers }])).toBe(text);
 });

@@ -2,6 +2,7 @@
  * A test case is one test scenario for a lock. This file describes it as plain data: when each client requests the
  * lock, how its job ends, and which faults are injected.
  */
+import type { Supplied } from '../../base/outside-data.js';
 import { LockbenchError } from '../../contract/index.js';
 
 export interface ClientPlan {
@@ -49,6 +50,12 @@ export interface TestCase {
 
 /** Lock names for the tests: two ordinary names, and a very long one with special characters. */
 export const lockNames = ['the-lock', 'other-lock', `a "b' \\ {c}[d]*?\r\n$5 鍵🔒${'x'.repeat(300)}`] as const;
+
+/** The Unix time, in ms, at which every simulation starts. */
+export const epochMs = 1_800_000_000_000;
+
+/** What lockbench gives to a lock in every test case. */
+export const supplied: Supplied = { names: lockNames.map(RegExp.escape).join('|') };
 
 /**
  * Serialises a test case, for example as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. The format is

@@ -9,11 +9,9 @@ import { notSimulated } from './refusal.js';
 import { hasReply, readRequests, withoutPushes, type Commands } from './resp.js';
 import type { ServerConnection } from './server-connection.js';
 import type { ServerLink } from './server-link.js';
+import { epochMs } from '../test-cases/test-case.js';
 import type { SimSocket, SocketNetwork } from './sim-socket.js';
 import type { SimProcess, TimedEvent, VirtualTime } from './virtual-time.js';
-
-/** The Unix time, in ms, at which every simulation starts. */
-export const epochMs = 1_800_000_000_000;
 
 type RangeMs = readonly [least: number, most: number];
 

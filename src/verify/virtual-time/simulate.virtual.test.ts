@@ -408,13 +408,13 @@ export default async () => {
     expect(traced[0]).toMatch(/^the storage rejects [ABC]'s write, because token \d+ is older than token \d+$/);
   });
 
-  it('shortens long tokens so that they still differ', { tags: ['long'] }, async () => {
+  it('gives tokens that differ only in their end different placeholders', { tags: ['long'] }, async () => {
     const { found } = await run({
       top: 'const prefix = randomUUID(); let counter = 0;',
       acquire: "return (await redis.set(key, `${prefix}-${(counter += 1)}`, 'PX', ttlMs, 'NX')) === 'OK' && { key };",
       release: 'redis.del(key)',
     });
-    const tokens = found!.events.flatMap(({ text }) => /sends SET \S+ (\S+…\S+)/.exec(text)?.[1] ?? []);
+    const tokens = found!.events.flatMap(({ text }) => /sends SET \S+ (<\d+>)/.exec(text)?.[1] ?? []);
     expect(tokens.length).toBeGreaterThan(1);
     expect(new Set(tokens).size).toBe(tokens.length);
   });

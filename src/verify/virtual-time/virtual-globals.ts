@@ -9,7 +9,7 @@ import { replaceTemporalNow, type WallClock } from '../../base/temporal-now.js';
 import { randomUUIDv7 } from '../../base/uuid-v7.js';
 import { addressIn } from '../../user-code/connections.js';
 import { ExitCall, placeIn } from '../../user-code/user-code.js';
-import { epochMs } from './network.js';
+import { epochMs } from '../test-cases/test-case.js';
 import { builtin, type Replacements } from './replacements.js';
 import { SimSocket } from './sim-socket.js';
 import { installTimers } from './virtual-timers.js';

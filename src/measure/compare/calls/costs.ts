@@ -1,17 +1,22 @@
 /** Counts the costs of each call in virtual time, so a busy machine gets the same figures. */
 import { relative } from 'node:path';
 import { hideSecrets } from '../../../base/passwords.js';
-import { shortText, Undecided } from '../../../verify/calls/gates/gate.js';
+import { decoded } from '../../../backends/shared/exchange-text.js';
+import { shownName } from '../../../base/outside-data.js';
+import { generalized } from '../../../base/placeholders.js';
+import { shownStatement } from '../../../base/sql/without-values.js';
+import { Undecided } from '../../../verify/calls/gates/gate.js';
 import type { AppRunner } from '../../../verify/calls/app-runner.js';
 import { failureOf, hasTakenEffect, type Run, type Trip } from '../../../verify/calls/record.js';
 import { effectItem, itemsOf } from '../../../verify/calls/rule/items.js';
-import { placeFinder, stepText } from '../../../verify/calls/step-lines.js';
+import { placeFinder, shownStep, stepText } from '../../../verify/calls/step-lines.js';
 import { callsBeforeTicks, ids } from '../../../verify/calls/test-case.js';
 import { commonPattern } from '../../calls/commands.js';
 import { heldMs, type CallCosts, type Hold, type Sent, type SourceLine } from './document.js';
 import { spansIn, type Span } from './spans.js';
 import { runOneAlone } from '../../../verify/calls/warm-up.js';
 
+const longestStatement = 23;
 const calm = { isOneProcess: false, switches: [], fault: null } as const;
 
 const spansOf = (run: Run): readonly Span[] =>
@@ -20,14 +25,13 @@ const spansOf = (run: Run): readonly Span[] =>
     itemsOf(run).map(({ name }) => name),
   );
 const isEffect = ({ server }: Trip): boolean => server === null;
-const textOf = ({ step, server, commands }: Trip): string =>
-  hideSecrets(
-    step === null
-      ? shortText(commands[0]![0]!)
-      : server === 'PostgreSQL'
-        ? stepText(step)
-        : effectItem(stepText(step)).source,
-  );
+
+function textOf({ step, server, commands }: Trip): string {
+  if (step === null) return shownStatement(decoded(commands[0]![0]!), longestStatement);
+  const text = server === 'PostgreSQL' ? shownStep(step) : effectItem(shownStep(step)).source;
+  // The texts of two versions are compared, so a value that varies must not tell them apart.
+  return hideSecrets(generalized(text));
+}
 
 function holdOf(run: Run, { kind, from, to }: Span, folder: string): Omit<Hold, 'name' | 'blocks'> {
   const { trips, ms } = run;
@@ -152,7 +156,7 @@ export async function countCosts(appRunner: AppRunner, folder: string): Promise<
     for (const [at, span] of spans.entries()) {
       const otherName = others.length === spans.length ? others[at]!.name : span.name;
       const [one, other] = [span.name, otherName].map((text) => effectItem(text).source);
-      const name = hideSecrets(span.name === otherName ? span.name : commonPattern(one!, other!));
+      const name = shownName(span.name === otherName ? span.name : commonPattern(one!, other!));
       const [hold, known] = [{ name, ...holdOf(run, span, folder), blocks: [] as string[] }, holds.get(name)];
       if (known === undefined && span.kind === 'lock' && !run.isTick)
         for (const rival of rivals)

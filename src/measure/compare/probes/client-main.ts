@@ -149,6 +149,6 @@ answerRequests(async ({ kind, values }: StepRequest) => {
   try {
     return { kind: 'done', result: (await Reflect.apply(steps[kind], steps, values)) as unknown };
   } catch (error) {
-    throw new LockbenchError('BAD_PLUGIN', `the lock failed: ${errorOf(error).text}`);
+    throw new LockbenchError('BAD_PLUGIN', `the lock failed: ${errorOf(error, {}).text}`);
   }
 });

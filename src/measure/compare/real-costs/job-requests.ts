@@ -1,6 +1,7 @@
 /** Reads the requests of a lock from the writes of this process, each with the line of the user's code that sent it. */
 import { Socket } from 'node:net';
 import { relative } from 'node:path';
+import { shownStatement } from '../../../base/sql/without-values.js';
 import { watchWrites, type ServerStream } from '../../../rules/server-waits.js';
 import { addressOf, watchConnections } from '../../../user-code/connections.js';
 import { packagesIn, stackHere } from '../../../user-code/user-code.js';
@@ -17,15 +18,6 @@ export interface JobRequest extends Omit<JobCommand, 'isRelease'> {
 }
 
 const longestName = 60;
-
-/** Returns the start of an SQL statement, without the strings that differ from job to job. */
-function statementName(sql: string): string {
-  const plain = sql
-    .replaceAll(/'[^']*'/g, '?')
-    .replaceAll(/\s+/g, ' ')
-    .trim();
-  return plain.length > longestName ? `"${plain.slice(0, longestName)}..."` : `"${plain}"`;
-}
 
 export class JobRequests {
   /** Number of connections to the servers that were opened so far. */
@@ -70,7 +62,7 @@ export class JobRequests {
       .flatMap(({ commands }) => commands)
       .filter((words) => this.backend !== 'redis' || !isGreeting(words))
       .map((words) => ({
-        name: this.backend === 'postgres' ? statementName(words[0]) : words[0].toUpperCase(),
+        name: this.backend === 'postgres' ? `"${shownStatement(words[0], longestName)}"` : words[0].toUpperCase(),
         text: words.join(' '),
       }));
   }

@@ -4,8 +4,10 @@
 export interface Access {
   /** The statement or command in lower case, such as `update` or `set`. */
   readonly verb: string;
-  /** The table, key or lock, as the report shows it. Empty if there is none. */
+  /** The table, key or lock, shortened. Empty if there is none. */
   readonly target: string;
+  /** The uncut words of a target that the app has composed from data. Missing for a table or an effect. */
+  readonly names?: readonly string[];
   /** Names of tables and keys. `anything` conflicts with every request. */
   readonly reads: readonly string[];
   readonly writes: readonly string[];

@@ -4,7 +4,8 @@
  */
 import { LockbenchError } from '../../../contract/index.js';
 import { isSetup } from '../../virtual-time/command-kinds.js';
-import { epochMs, Network } from '../../virtual-time/network.js';
+import { epochMs } from '../../test-cases/test-case.js';
+import { Network } from '../../virtual-time/network.js';
 import { RedisConversation } from '../../../backends/redis/redis-conversation.js';
 import { endOfReply, valueOfReply } from '../../../backends/redis/redis-wire.js';
 import { request, withoutPushes } from '../../virtual-time/resp.js';
@@ -264,6 +265,7 @@ export class RedisGate implements Gate {
     return {
       verb: isScript ? 'script' : verb,
       target,
+      names: [...keys.slice(0, 1), ...options],
       reads: names,
       writes: isReading ? [] : keys.length > 0 ? keys : names,
       queries: isReading ? keys : [],

@@ -1,5 +1,6 @@
 /** Finds the tables that an SQL statement can touch. It may list too many tables, which only slows down the search. */
 import type { PostgresSnapshot } from '../../../backends/postgres/snapshot/postgres-snapshot.js';
+import { decoded } from '../../../backends/shared/exchange-text.js';
 import { readSql, type SqlStatement } from '../../../base/sql/read-sql.js';
 import { anything, shortText, type Access } from './gate.js';
 
@@ -8,7 +9,15 @@ type Schema = Pick<PostgresSnapshot, 'relations' | 'functions'>;
 export const advisoryLocks = 'advisory lock';
 
 /** Reads a text that has one character for each byte. */
-export const statementsOf = (bytes = ''): readonly SqlStatement[] => readSql(Buffer.from(bytes, 'latin1').toString());
+export const statementsOf = (bytes = ''): readonly SqlStatement[] => readSql(decoded(bytes));
+
+/** @param words The text of each argument of an advisory lock, or the index of its parameter. */
+function targetOfLock(words: readonly (string | number)[], values: readonly string[]) {
+  const bytes = words.map((word) =>
+    typeof word === 'number' ? (values.at(word) ?? '') : Buffer.from(word).toString('latin1'),
+  );
+  return { target: shortText(bytes.join(' ')), names: bytes.map(decoded) };
+}
 
 /** Returns null if the statement touches no table and no lock of the app. */
 export function sqlAccess(
@@ -32,15 +41,11 @@ export function sqlAccess(
   // A write also reads and locks rows in the tables that are linked by foreign keys.
   const neighbours = relationsOf(changed).flatMap((one) => one.neighbours);
   const isLockOnly = advisory !== undefined && changed.length === 0;
+  const lockTarget = isLockOnly ? targetOfLock(advisory.words, values) : undefined;
   return {
     verb: isLockOnly ? advisory.text : notifies && changed.length === 0 ? 'notify' : verb,
-    target: isLockOnly
-      ? shortText(
-          advisory.words
-            .map((word) => (typeof word === 'number' ? values[word] : Buffer.from(word).toString('latin1')))
-            .join(' '),
-        )
-      : `${written[0] ?? tables[0]?.name ?? own ?? ''} ${onTable[0]?.text ?? ''}`.trim(),
+    target: `${written[0] ?? tables[0]?.name ?? own ?? ''} ${onTable[0]?.text ?? ''}`.trim(),
+    ...lockTarget,
     reads: [...tables.map(({ name }) => name), ...neighbours, ...(readsAnything ? [anything] : [])],
     writes: [
       ...written,

@@ -44,7 +44,7 @@ async function testEveryPattern(world: CaseContext, nodes: number): Promise<void
         : `a client left its key on ${wrongName}, although it did not hold the lock. In this test, ${pattern}`,
     );
     const own = values.find((value) => value !== null && value !== 'another holder');
-    ensure(own === undefined, `the key of another client was changed to ${shown(own)}. In this test, ${pattern}`);
+    ensure(own === undefined, `the key of another client was overwritten. In this test, ${pattern}`);
   }
 }
 
@@ -191,7 +191,7 @@ export default {
         const values = await world.valuesOf(key, occupied);
         ensure(
           values.every((value) => value === 'another holder'),
-          `the keys of another client on a minority of the servers were changed to ${shown(values)}`,
+          'the keys of another client on a minority of the servers were changed',
         );
       },
     },

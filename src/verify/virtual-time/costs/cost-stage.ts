@@ -128,7 +128,7 @@ export class CostStage {
     const { world } = setup;
     const { time } = world;
     world.reset(seededRandom(seed, 'network'));
-    world.onCrash = (_, error) => void (this.#crash ??= `the lock threw an error: ${errorOf(error).text}`);
+    world.onCrash = (_, error) => void (this.#crash ??= `the lock threw an error: ${errorOf(error, {}).text}`);
     world.servers[0]!.replicas = world.servers.length - setup.facts.servers;
     this.origin = time.throughImmediates(() =>
       this.isTraced && (time.current?.number ?? 0) <= tracedProcesses ? originOf(new Error()) : null,
@@ -174,7 +174,7 @@ export class CostStage {
     let result: T | string | null = null;
     script(stage).then(
       (value) => (result = value),
-      (error: unknown) => (stage.#crash ??= `the lock threw an error: ${errorOf(error).text}`),
+      (error: unknown) => (stage.#crash ??= `the lock threw an error: ${errorOf(error, {}).text}`),
     );
     try {
       await world.run(() => result !== null || stage.#crash !== null || world.time.steps > mostEvents);

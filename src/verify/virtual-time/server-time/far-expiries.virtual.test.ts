@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clockShimAvailable } from '../../../servers/preload/clock.js';
 import { seededRandom, type Random } from '../../../base/random.js';
-import { epochMs } from '../network.js';
+import { epochMs } from '../../test-cases/test-case.js';
 import type { Commands } from '../resp.js';
 import { ServerLink } from '../server-link.js';
 import { startVirtualServers, type VirtualServers } from '../virtual-servers.js';
