@@ -4,9 +4,10 @@ import type { Client } from 'pg';
 /**
  * Each kind has its own names. `relation` includes indexes, sequences and types, `function` includes operators, and
  * `text` stands for collations and text search. A table with a default that can write, such as `nextval`, is also a
- * `default`. A domain with such a default is a `domain`, and so is a table that uses it. A `path` is a `search_path`.
+ * `default`. A domain with such a default is a `domain`, and so is a table that uses it. A view whose query can write
+ * is also a `view`. A `path` is a `search_path`.
  */
-export type ObjectKind = 'relation' | 'function' | 'text' | 'schema' | 'role' | 'default' | 'domain' | 'path';
+export type ObjectKind = 'relation' | 'function' | 'text' | 'schema' | 'role' | 'default' | 'domain' | 'view' | 'path';
 
 export interface ObjectName {
   readonly kind: ObjectKind;
@@ -28,7 +29,17 @@ export interface CatalogRow extends ObjectName {
 export const generators =
   /^(random|clock_timestamp|gen_random_uuid|gen_random_bytes|uuid_generate_v[14]|uuid_generate_v1mc|uuidv[47])$/;
 
+/** Lower IDs belong to PostgreSQL's own objects. Their views, such as `pg_locks`, only read. */
+const firstUserId = 16_384;
+
 const catalogQuery = `
+  WITH RECURSIVE reads (view_id, rule_id) AS (
+    SELECT ev_class, pg_rewrite.oid FROM pg_rewrite JOIN pg_class ON pg_class.oid = ev_class
+      WHERE relkind = 'v' AND rulename = '_RETURN' AND ev_class >= ${firstUserId}
+    UNION SELECT refs.ev_class, rule_id FROM reads JOIN pg_depend ON refobjid = view_id
+      JOIN pg_rewrite AS refs ON refs.oid = objid AND classid = 'pg_rewrite'::regclass AND rulename = '_RETURN'
+      JOIN pg_class ON pg_class.oid = refs.ev_class AND relkind = 'v'
+  )
   SELECT kind, nspname AS schema, name, false AS "isVolatile", NULL AS source, NULL::jsonb AS signature
   FROM (
     SELECT 'relation', relnamespace, relname::text FROM pg_class
@@ -47,6 +58,8 @@ const catalogQuery = `
       UNION ALL SELECT 'domain', typnamespace, typname, typdefaultbin FROM pg_type
       UNION ALL SELECT 'domain', relnamespace, relname, typdefaultbin
         FROM pg_type JOIN pg_attribute ON atttypid = pg_type.oid JOIN pg_class ON pg_class.oid = attrelid
+      UNION ALL SELECT 'view', relnamespace, relname, ev_action
+        FROM reads JOIN pg_rewrite ON pg_rewrite.oid = rule_id JOIN pg_class ON pg_class.oid = view_id
     ) AS defaults (kind, schema_id, name, expression), regexp_matches(expression, ':funcid ([0-9]+)', 'g') AS called
       JOIN pg_proc ON pg_proc.oid = called[1]::oid WHERE provolatile = 'v' AND proname !~ '${generators.source}'
   ) AS objects (kind, schema_id, name) LEFT JOIN pg_namespace ON pg_namespace.oid = schema_id WHERE name IS NOT NULL

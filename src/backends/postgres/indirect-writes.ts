@@ -31,6 +31,10 @@ export class IndirectWrites {
   readonly #views = new Set<string>();
   /** Views of the file whose query calls a function that can write, with that cause. */
   readonly #writingViews = new Map<string, string>();
+  /** The definitions of each view of the file. They are checked again at each use, because their parts can be replaced. */
+  readonly #definitions = new Map<string, SqlNode[]>();
+  /** Tables that may share defaults, through `INHERITS`, `LIKE` or as partitions. */
+  readonly #relatives = new Set<string>();
   /** Columns whose default calls a function that can write. */
   readonly #defaults: { readonly table: string; readonly column: string; readonly cause: string }[] = [];
   /**
@@ -45,7 +49,7 @@ export class IndirectWrites {
   /** Returns what can write when the statement runs, such as "the function wipe". Undefined if nothing can. */
   cause(statement: SqlNode, { changes = [] }: Effect): string | undefined {
     const { CreateTableAsStmt: filled, RefreshMatViewStmt: refresh, AlterTableStmt: alter } = statement;
-    if (refresh !== undefined) return this.#writingViews.get(refresh.relation?.relname ?? '');
+    if (refresh !== undefined) return this.#callIn({ RangeVar: refresh.relation });
     // A new column or constraint is evaluated for each row. A new default is not.
     if (alter !== undefined) return this.#callIn(alter.cmds?.filter((one) => !isDefault(one)));
     if (statement.AlterDomainStmt !== undefined) return this.#callIn(statement);
@@ -73,6 +77,7 @@ export class IndirectWrites {
     else if (statement.ViewStmt ?? statement.CreateTableAsStmt ?? statement.CreateForeignTableStmt) {
       const cause = this.#callIn(statement);
       if (cause !== undefined) this.#writingViews.set(name, cause);
+      this.#definitions.getOrInsert(name, []).push(statement);
       if (statement.CreateTableAsStmt === undefined) this.#views.add(name);
     } else this.#addExpressions(statement, name);
   }
@@ -82,10 +87,14 @@ export class IndirectWrites {
     this.#onChange ??= cause;
   }
 
-  /** Stops tracking a renamed view, default or function by its name, and assumes the worst of it. */
+  /** Follows a renamed object. A write to a renamed view or to a table with a renamed default counts as the worst case. */
   #addRenamed(name: string, newName: string): void {
     if (this.#functions.get(name) === true) this.#functions.set(newName, true);
-    const ofDefault = this.#defaults.find(({ table }) => table === name)?.cause;
+    // Older views still use the old name, so each name leads to the definitions of the other.
+    this.#definitions.getOrInsert(name, []).push({ RangeVar: { relname: newName } });
+    this.#definitions.getOrInsert(newName, []).push({ RangeVar: { relname: name } });
+    if (this.#relatives.has(name)) this.#relatives.add(newName);
+    const ofDefault = this.#defaultsOf(name)[0]?.cause;
     this.#addHook(this.#views.has(name) ? `the view ${name}` : ofDefault, true);
   }
 
@@ -97,6 +106,8 @@ export class IndirectWrites {
     );
     for (const node of nodesIn([statement.CreateStmt, statement.AlterTableStmt])) {
       if (node.Constraint?.contype === 'CONSTR_CHECK') this.#addHook(this.#callIn(node), true);
+      const source = node.RangeVar ?? node.TableLikeClause?.relation ?? node.PartitionCmd?.name;
+      if (source?.relname !== undefined) this.#relatives.add(table).add(source.relname);
       const column = node.ColumnDef?.colname ?? (isDefault(node) ? node.AlterTableCmd?.name : undefined);
       const cause = column === undefined ? undefined : this.#callIn(node);
       if (column !== undefined && cause !== undefined) this.#defaults.push({ table, column, cause });
@@ -108,14 +119,25 @@ export class IndirectWrites {
     const isPlain = tables.length === 1 && !nodesIn(statement).some((one) => one.SetToDefault);
     const inserted = isPlain ? statement.InsertStmt?.cols?.map((one: SqlNode) => one.ResTarget?.name) : undefined;
     const given = inserted ?? namesIn(statement.CopyStmt?.attlist);
-    const defaults = this.#defaults.filter(({ table }) => tables.some(({ name }) => name === table));
+    const defaults = tables.flatMap(({ name }) => this.#defaultsOf(name));
     return defaults.find(({ column }) => !given.includes(column))?.cause;
   }
 
-  #callIn(tree: unknown): string | undefined {
+  #defaultsOf(name: string) {
+    return this.#defaults.filter(
+      ({ table }) => table === name || [table, name].every((one) => this.#relatives.has(one)),
+    );
+  }
+
+  /** @param seen The views that are already being checked. */
+  #callIn(tree: unknown, seen = new Set<string>()): string | undefined {
     for (const { FuncCall: call, RangeVar: table } of nodesIn(tree)) {
       if (call !== undefined && this.#canWrite(call)) return `the function ${namesIn(call.funcname).join('.')}`;
-      const ofView = this.#writingViews.get(table?.relname ?? '');
+      if (table?.relname === undefined) continue;
+      const { schemaname: schema, relname: name } = table;
+      if (this.existing.find({ kind: 'view', schema, name }).length > 0) return `the view ${name}`;
+      if (seen.has(name)) continue;
+      const ofView = this.#writingViews.get(name) ?? this.#callIn(this.#definitions.get(name), seen.add(name));
       if (ofView !== undefined) return ofView;
     }
     return undefined;

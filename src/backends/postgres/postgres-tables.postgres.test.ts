@@ -188,6 +188,8 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
       await ask(`CREATE TABLE orders (id serial); INSERT INTO orders DEFAULT VALUES; CREATE SCHEMA till;
         CREATE DOMAIN ticket AS int DEFAULT nextval('orders_id_seq'); CREATE TABLE queue (id ticket);
         CREATE TABLE events (id uuid DEFAULT gen_random_uuid(), at timestamptz DEFAULT now());
+        CREATE VIEW next_order AS SELECT nextval('orders_id_seq'); CREATE VIEW outer_view AS TABLE next_order;
+        CREATE VIEW held AS SELECT pid, random() FROM pg_locks;
         CREATE FUNCTION price(int, int DEFAULT 1) ${one}`);
     });
 
@@ -202,6 +204,8 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
       ['CREATE ROLE w IN ROLE pg_read_server_files', 'membership with the role pg_read_server_files'],
       ['CREATE TABLE copy (LIKE orders INCLUDING ALL); INSERT INTO copy DEFAULT VALUES', 'sequence from public.orders'],
       ["CREATE TABLE b (id int DEFAULT nextval('orders_id_seq'))", 'nextval for public.orders_id_seq'],
+      ['TABLE next_order', 'through the view next_order'],
+      ['CREATE TABLE b AS TABLE outer_view', 'through the view outer_view'],
       ['CREATE TABLE b (id ticket)', 'sequence from public.ticket'],
       ['CREATE TABLE b (LIKE queue)', 'sequence from public.queue'],
       [`CREATE FUNCTION lower(varchar) ${one}`, 'overload pg_catalog.lower'],
@@ -223,6 +227,7 @@ describe.skipIf(!runsPostgres)(`an SQL file${skipped}`, () => {
       'CREATE TABLE a (id int PRIMARY KEY); LOCK TABLE a; REINDEX TABLE a; CLUSTER a USING a_pkey',
       'CREATE TABLE a (LIKE events INCLUDING ALL); INSERT INTO a DEFAULT VALUES; CREATE TABLE b (LIKE orders)',
       'CREATE ROLE reader; CREATE ROLE writer IN ROLE reader',
+      'TABLE held; TABLE pg_locks',
       'CREATE SCHEMA archive; CREATE TABLE archive.orders (id serial)',
     ])('runs whole, and changes nothing the second time: %s', async (text) => {
       expect(await run(text, on('target'), true)).toEqual([]);
