@@ -14,6 +14,8 @@ export interface BenchmarkOptions extends MeasureOptions {
   readonly allowOtherServers?: boolean;
   /** If true, your code may start programs while it loads, which lockbench cannot guard. Default: false */
   readonly allowPrograms?: boolean;
+  /** If true, your code may change or delete data on your own servers while it loads. Default: false */
+  readonly allowStartupWrites?: boolean;
 }
 
 /** Loads the built-in locks and other plug-ins, and the files that the options name. */

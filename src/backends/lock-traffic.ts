@@ -50,7 +50,7 @@ interface ServerTimes {
 }
 
 /** Returns one character for each byte, because the protocols give lengths in bytes. */
-function latin1Of(chunk: Buffer | string, encoding: BufferEncoding): string {
+export function latin1Of(chunk: Buffer | string, encoding: BufferEncoding): string {
   if (typeof chunk === 'string' && !nonAscii.test(chunk)) return chunk;
   return (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk).toString('latin1');
 }

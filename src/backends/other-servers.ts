@@ -77,7 +77,7 @@ export function announcement({ label, env = [] }: OwnLock, servers: readonly Oth
   const advice = env.length === 0 ? `. ${adviceFor(servers)}` : '';
   return (
     `${label} connects to ${addresses.join(' and ')}, which lockbench did not provide for this test. The test puts ` +
-    `load on ${addresses.length === 1 ? 'this server' : 'these servers'}${advice}`
+    `load on ${addresses.length === 1 ? 'this server' : 'these servers'}, and your startup code may change data there${advice}`
   );
 }
 

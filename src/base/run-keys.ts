@@ -12,6 +12,7 @@ export interface RunKeys {
 
 const idBytes = 4;
 const runId = new RegExp(`^([0-9a-f]{${2 * idBytes}}):`);
+const lastRunId = new RegExp(`.*([0-9a-f]{${2 * idBytes}}):`);
 
 export function keysOfRun(strategies: readonly Pick<StrategyPlan, 'redisKeys'>[], sharedKeyPrefix: string): RunKeys {
   const keyPrefix = `${sharedKeyPrefix}${randomBytes(idBytes).toString('hex')}:`;
@@ -28,6 +29,9 @@ export function prefixOfRun(key: string, sharedKeyPrefix: string): string | null
   const id = key.startsWith(sharedKeyPrefix) ? runId.exec(key.slice(sharedKeyPrefix.length)) : null;
   return id === null ? null : sharedKeyPrefix + id[0];
 }
+
+/** Returns the random ID of the run in the prefix of one of its keys. Null if there is none. */
+export const runIdIn = (keyPrefix: string): string | null => lastRunId.exec(keyPrefix)?.[1] ?? null;
 
 /** Suffix of a marker key. lockbench writes this key to external servers to detect changes by other programs. */
 export const witnessSuffix = ':witness';

@@ -17,7 +17,14 @@ it('gives an option of the command line only to the steps that have it', () => {
 
 it('gives no step the options of the command itself, or an option without a value', () => {
   const steps = parseConfig('{ "run": { "duration": "9s" } }', 'ci.json');
-  const own = { $0: 'lockbench', config: 'ci.json', 'allow-other-servers': true, help: false, version: false };
+  const own = {
+    $0: 'lockbench',
+    config: 'ci.json',
+    'allow-other-servers': true,
+    'allow-startup-writes': true,
+    help: false,
+    version: false,
+  };
   expect(withOverrides(steps, { _: ['ci'], ...own, duration: undefined })).toEqual(steps);
 });
 

@@ -135,6 +135,7 @@ export function withOverrides(steps: readonly ConfigStep[], args: Args): readonl
     'dry-run',
     'allow-other-servers',
     'allow-programs',
+    'allow-startup-writes',
     'help',
     'version',
   ];

@@ -24,7 +24,7 @@ export async function agrees(text: string, question = 'Continue?'): Promise<bool
 /** Runs `work`. If the user's code wants to start a program while it loads, asks the user, and then starts over. */
 export async function withConsent<T>(options: RawOptions, work: () => Promise<T>): Promise<T> {
   const allowsPrograms = hasAgreedToPrograms || parsedOption(options, 'allow-programs') === true;
-  setPermission({ allowsPrograms });
+  setPermission({ allowsPrograms, allowsStartupWrites: parsedOption(options, 'allow-startup-writes') === true });
   try {
     return await work();
   } catch (error) {

@@ -45,6 +45,7 @@ export async function workerCommand(args: Args): Promise<number> {
   const interruption = listenForInterruption(progress);
   const names = parseStrategies([args['strategy'] ?? []].flat().map(String)).map(({ name }) => name);
   setPermission({ allowsAll: args['allow-other-servers'] === true, allowsPrograms: args['allow-programs'] === true });
+  setPermission({ allowsStartupWrites: args['allow-startup-writes'] === true });
   await serveRuns(
     {
       endpoint: coordinatorEndpoint(textOption(args, 'join'), process.env),

@@ -39,6 +39,8 @@ export const errorCodes = {
   OTHER_SERVER: exitCodes.usage,
   /** The user's code starts a program while it loads, and the user has not agreed to that. */
   NO_CONSENT: exitCodes.usage,
+  /** While it loads, the user's code could change data on the user's own server. */
+  STARTUP_WRITE: exitCodes.usage,
   NO_REDIS: exitCodes.environment,
   NO_SERVER: exitCodes.environment,
   /** The user's lock needs a command or an option that the server is too old for. */
@@ -58,7 +60,7 @@ export const errorCodes = {
 export type ErrorCode = keyof typeof errorCodes;
 
 /** Returns whether a guard has stopped the user's code. That ends the command, instead of leaving a part untested. */
-export const isGuardStop = (code: ErrorCode): boolean => code === 'OTHER_SERVER' || code === 'NO_CONSENT';
+export const isGuardStop = (code: ErrorCode): boolean => ['OTHER_SERVER', 'NO_CONSENT', 'STARTUP_WRITE'].includes(code);
 
 /** The only error class of lockbench. `hint` tells the user what to do. */
 export class LockbenchError extends Error {

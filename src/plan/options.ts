@@ -783,6 +783,12 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
     help: 'let your code start other programs while it loads, without asking for confirmation. lockbench cannot keep them from changing your files or servers',
     commands: [...testing, 'ci', 'worker'],
   },
+  'allow-startup-writes': {
+    kind: 'boolean',
+    default: false,
+    help: 'let your code change or delete data on your own Redis or PostgreSQL while it loads',
+    commands: [...comparing, 'ci', 'worker'],
+  },
   like: {
     kind: 'choice',
     default: 'single',

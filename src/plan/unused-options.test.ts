@@ -24,3 +24,11 @@ it.each<[string, RawOptions, RawOptions]>([
   expect(unused(raw)).toEqual([option]);
   expect(unused({ ...raw, ...change })).toEqual([]);
 });
+
+it('warns of --allow-startup-writes without a lock of the user on a server of the user', () => {
+  const plan = resolvePlan({}, catalogue, 1);
+  const ofUser = { ...plan, strategies: [{ ...plan.strategies[0], file: 'lock.mjs' }] };
+  const external = { redis: [{ host: '127.0.0.1', port: 6379, tls: false }] };
+  const plans = [{ ...plan, external }, ofUser, { ...ofUser, external }];
+  expect(plans.map((one) => unusedOptions({ 'allow-startup-writes': true }, one).length)).toEqual([1, 1, 0]);
+});

@@ -103,6 +103,11 @@ const rules: readonly Rule[] = [
     applies: ({ strategies }) => strategies.every(({ file }) => file === null),
   },
   {
+    options: ['allow-startup-writes'],
+    reason: 'it is only for your own code on your own servers',
+    applies: ({ strategies, external }) => strategies.every(({ file, backend }) => file === null || !external[backend]),
+  },
+  {
     options: ['stories'],
     reason: 'it is only for an adapter, such as ./our-lock.mjs',
     applies: ({ strategies }) => strategies.every(({ env, calls }) => env === undefined || calls !== undefined),

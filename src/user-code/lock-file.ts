@@ -30,6 +30,13 @@ export const slowLoadHint = 'If your app needs more time, set --load-timeout.';
 /** The user's code threw while it was imported, for example because an environment variable is missing. */
 export class ThrownOnImport extends LockbenchError {}
 
+let aroundLoading = <T>(load: () => Promise<T>): Promise<T> => load();
+
+/** Sets a function through which each import of a user's file runs, and each call of the function that it exports. */
+export function wrapLoading(wrapper: typeof aroundLoading): void {
+  aroundLoading = wrapper;
+}
+
 function withinMs<T>(limitMs: number, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = after(limitMs, () => reject(new SlowLoad(`loading the file took longer than ${limitMs / 1000} s`)));
@@ -51,7 +58,7 @@ export async function importPlugin(kind: string, file: string, isNew = false): P
   if (isStartedByLockbench) requireNetworkGuard();
   let module: UserModule;
   try {
-    module = await withoutLoopWatch(() => withinMs(loadLimitMs(), importFile(file, isNew)));
+    module = await aroundLoading(() => withoutLoopWatch(() => withinMs(loadLimitMs(), importFile(file, isNew))));
   } catch (cause) {
     if (cause instanceof IncompleteDescription) throw new InvalidStrategy(file, cause.message);
     const {
@@ -122,7 +129,7 @@ export function lockModuleOf(exported: unknown, file: string): LockModule | null
   if (typeof exported === 'function' && !isLock(exported))
     return exported.length === withLockParameters
       ? () => ({ withLock: exported }) as unknown as ModuleLock
-      : (servers) => runAs('setup', () => (exported as LockModule)(servers), true);
+      : (servers) => aroundLoading(() => runAs('setup', () => (exported as LockModule)(servers), true));
   if (isLock(exported) && (typeof exported === 'function' || !('open' in exported))) return () => exported;
   if (isObject(exported) && ['guarantees', 'judge', 'open', 'topology'].some((field) => field in exported)) return null;
   throw new LockbenchError(

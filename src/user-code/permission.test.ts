@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { currentPermission, withPermission } from './permission.js';
+import { currentPermission, startupWords, withPermission } from './permission.js';
 
 it('allows other servers only while every running call of the API allows them', async () => {
   const seen: boolean[] = [];
@@ -13,6 +13,11 @@ it('allows other servers only while every running call of the API allows them', 
   await withPermission({}, () => withPermission({ allowOtherServers: true }, look));
   await look();
   expect(seen).toEqual([false, true, false, true, false, false]);
+});
+
+it('repeats the permission for startup writes in printed commands', async () => {
+  const words = await withPermission({ allowStartupWrites: true }, () => Promise.resolve(startupWords()));
+  expect([words, startupWords()]).toEqual([['--allow-startup-writes'], []]);
 });
 
 it('allows programs apart from other servers', async () => {

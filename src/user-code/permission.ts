@@ -1,6 +1,6 @@
 /**
- * Says what the user's code may do outside the test: connect to other servers, and start programs while it loads. The
- * permission is stored in an environment variable, so that child processes and threads inherit it.
+ * Says what the user's code may do outside the test: connect to other servers, and start programs or change data while
+ * it loads. The permission is stored in an environment variable, so that child processes and threads inherit it.
  */
 
 export interface ServerPermission {
@@ -13,6 +13,8 @@ export interface ServerPermission {
 interface Permission extends ServerPermission {
   /** True with `--allow-programs`, or after the user has agreed in a terminal. */
   readonly allowsPrograms: boolean;
+  /** True with `--allow-startup-writes`. Default: false */
+  readonly allowsStartupWrites?: boolean;
 }
 
 export const noOtherServers: ServerPermission = { allowsAll: false, known: [] };
@@ -31,9 +33,14 @@ export function currentPermission(): Permission {
 /** Returns the option with which a printed command gets the same consent to programs as this run. */
 export const consentWords = (): readonly string[] => (currentPermission().allowsPrograms ? ['--allow-programs'] : []);
 
+/** Returns the option that a printed command needs if it uses the user's own servers again. */
+export const startupWords = (): readonly string[] =>
+  currentPermission().allowsStartupWrites ? ['--allow-startup-writes'] : [];
+
 interface ApiPermission {
   readonly allowOtherServers?: unknown;
   readonly allowPrograms?: unknown;
+  readonly allowStartupWrites?: unknown;
 }
 
 const runningCalls: ApiPermission[] = [];
@@ -43,7 +50,13 @@ export async function withPermission<T>(given: ApiPermission, work: () => Promis
   const all = (name: keyof ApiPermission): boolean => runningCalls.every((call) => call[name] === true);
   const update = (): void => {
     if (runningCalls.length === 0) delete process.env[variable];
-    else setPermission({ allowsAll: all('allowOtherServers'), known: [], allowsPrograms: all('allowPrograms') });
+    else
+      setPermission({
+        allowsAll: all('allowOtherServers'),
+        known: [],
+        allowsPrograms: all('allowPrograms'),
+        allowsStartupWrites: all('allowStartupWrites'),
+      });
   };
   runningCalls.push(given);
   update();

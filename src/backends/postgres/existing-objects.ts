@@ -1,5 +1,6 @@
 /** Knows the objects that a database had before an SQL file runs, and which of them a name in the file can mean. */
-import type { Client } from 'pg';
+import type { NodeEndpoint } from '../../servers/endpoint.js';
+import { closeConnection, openConnection, unreachable } from './postgres-connection.js';
 
 /**
  * Each kind has its own names. `relation` includes indexes, sequences and types, `function` includes operators, and
@@ -72,13 +73,22 @@ const catalogQuery = `
   ) AS functions (schema_id, name, volatility, source, types, optional, is_variadic)
   JOIN pg_namespace ON pg_namespace.oid = schema_id`;
 
-export async function readExistingObjects(client: Client): Promise<ExistingObjects> {
-  const { rows } = await client.query<CatalogRow>(catalogQuery);
-  const session = await client.query<{ user: string; path: string }>(
-    `SELECT current_user AS user, current_setting('search_path') AS path`,
-  );
-  const [{ user, path }] = session.rows;
-  return new ExistingObjects(rows, user, identifiersIn(path));
+const connectLimitMs = 10_000;
+
+export async function readExistingObjects(endpoint: NodeEndpoint): Promise<ExistingObjects> {
+  const client = await openConnection(endpoint, connectLimitMs, 'lockbench');
+  try {
+    const { rows } = await client.query<CatalogRow>(catalogQuery);
+    const session = await client.query<{ user: string; path: string }>(
+      `SELECT current_user AS user, current_setting('search_path') AS path`,
+    );
+    const [{ user, path }] = session.rows;
+    return new ExistingObjects(rows, user, identifiersIn(path));
+  } catch (error) {
+    throw unreachable(endpoint, (error as Error).message);
+  } finally {
+    closeConnection(client);
+  }
 }
 
 /** Splits a value of `search_path`, such as `"$user", public`, or a qualified name. */
@@ -101,6 +111,7 @@ export class ExistingObjects {
   /** The search paths that other sessions can have. */
   readonly #otherPaths: readonly (readonly string[])[];
   #path: readonly string[];
+  #alwaysSearched: readonly string[] = [];
 
   constructor(
     private readonly rows: readonly CatalogRow[],
@@ -121,6 +132,11 @@ export class ExistingObjects {
     this.#path = [...(schemas === 'default' ? this.defaultPath : schemas), ...(isLocal ? this.#path : [])];
   }
 
+  /** Makes a name without a schema reach all schemas, whatever the search path is. */
+  searchAllSchemas(): void {
+    this.#alwaysSearched = this.rows.filter(({ kind }) => kind === 'schema').map(({ name }) => name);
+  }
+
   addRole(role: string): void {
     this.#roles.unshift(role);
   }
@@ -131,7 +147,7 @@ export class ExistingObjects {
 
   /** Returns the existing objects that a statement can reach with this name. */
   find({ kind, schema, name }: ObjectName): readonly CatalogRow[] {
-    const schemas = schema === undefined ? ['pg_catalog', ...this.#schemas()] : [schema];
+    const schemas = schema === undefined ? ['pg_catalog', ...this.#schemas(), ...this.#alwaysSearched] : [schema];
     const named = this.#byName.get(`${kind} ${name === '$user' ? this.#roles[0] : name}`) ?? [];
     return named.filter((row) => row.schema == null || schemas.includes(row.schema));
   }

@@ -44,7 +44,11 @@ export class IndirectWrites {
   #onInsert: string | undefined;
   #onChange: string | undefined;
 
-  constructor(private readonly existing: ExistingObjects) {}
+  /** @param harmlessFunctions Matches volatile functions that write nothing. */
+  constructor(
+    private readonly existing: ExistingObjects,
+    private readonly harmlessFunctions = generators,
+  ) {}
 
   /** Returns what can write when the statement runs, such as "the function wipe". Undefined if nothing can. */
   cause(statement: SqlNode, { changes = [] }: Effect): string | undefined {
@@ -147,7 +151,7 @@ export class IndirectWrites {
     const called = named('function', namesIn(call.funcname));
     const ofFile = this.#functions.get(called.name);
     if (ofFile === true) return true;
-    if (generators.test(called.name)) return false;
+    if (this.harmlessFunctions.test(called.name)) return false;
     if (/^(next|set)val$/.test(called.name)) {
       const sequence = sequenceOf(call);
       return sequence === null || this.existing.find(sequence).length > 0;

@@ -23,7 +23,7 @@ export interface FileCheck {
   readonly harmful: readonly Harmful[];
 }
 
-interface Risk {
+export interface Risk {
   readonly why: string;
   /** True if the statement is part of creating an object that already exists, so the file works without it. */
   readonly isRedundant?: boolean;
@@ -54,7 +54,7 @@ export function checkOnlyAdds(statements: readonly Statement[], existing: Existi
   return { skipped, harmful };
 }
 
-function unknownEffect(tree: SqlNode | undefined): Risk {
+export function unknownEffect(tree: SqlNode | undefined): Risk {
   return { why: tree === undefined ? 'is not valid SQL' : 'is not a statement that only adds' };
 }
 
@@ -70,14 +70,17 @@ function isSpareInDump({ text }: Statement, { isDump, hasExisting }: SqlRules): 
 const fullName = ({ schema, name }: CatalogRow): string => (schema == null ? name : `${schema}.${name}`);
 
 /** What the statements before the current one have done. */
-class FileSoFar {
+export class FileSoFar {
   readonly #indirect: IndirectWrites;
   /** Existing objects that the file tries to create. */
   readonly #declared = new Set<CatalogRow>();
   readonly #creators = new Map<string, Statement>();
 
-  constructor(private readonly existing: ExistingObjects) {
-    this.#indirect = new IndirectWrites(existing);
+  constructor(
+    private readonly existing: ExistingObjects,
+    harmlessFunctions?: RegExp,
+  ) {
+    this.#indirect = new IndirectWrites(existing, harmlessFunctions);
   }
 
   riskOf(tree: SqlNode, effect: Effect): Risk | null {

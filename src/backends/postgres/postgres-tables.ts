@@ -7,7 +7,7 @@ import { shellQuoted } from '../../base/shell-text.js';
 import { whyUnreadable } from '../../base/small-file.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
-import { closeConnection, openConnection, unreachable } from './postgres-connection.js';
+import { closeConnection, openConnection } from './postgres-connection.js';
 import { readExistingObjects } from './existing-objects.js';
 import { checkOnlyAdds, type Harmful } from './only-adding.js';
 import { readSqlFile, statementsIn, type Statement } from './sql-file.js';
@@ -140,11 +140,7 @@ async function withheldStatements(
   path: string,
   statements: readonly Statement[],
 ): Promise<ReadonlyMap<Statement, string>> {
-  const client = await openConnection(endpoint, connectLimitMs, 'lockbench');
-  const existing = await readExistingObjects(client)
-    .catch((error: Error) => Promise.reject(unreachable(endpoint, error.message)))
-    .finally(() => closeConnection(client));
-  const { skipped, harmful } = checkOnlyAdds(statements, existing);
+  const { skipped, harmful } = checkOnlyAdds(statements, await readExistingObjects(endpoint));
   if (harmful.length > 0 && !loadedFiles.has(loadKey(endpoint, statements))) throw refusal(endpoint, path, harmful);
   return new Map([...skipped, ...harmful.map(({ statement }) => [statement, existingReason] as const)]);
 }

@@ -9,6 +9,7 @@ import type { SslMode } from '../../servers/endpoint.js';
 import { giveToServerUser } from '../../servers/server-user.js';
 import { addressesOf } from '../addresses.js';
 import { serverUrl } from '../registry.js';
+import { loadOn } from '../startup-writes.testing.js';
 import { closeConnection, openConnection, query, usesTls } from './postgres-connection.js';
 import { inspectPostgres } from './postgres-external.js';
 import { postgres, runsPostgres, skipped } from './postgres.testing.js';
@@ -98,5 +99,14 @@ describe.skipIf(!runsPostgres || !hasOpenssl)(`sslmode${skipped || ' (skipped wi
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: certificate };
     const run = spawnSync(process.execPath, ['--input-type=module', '-e', program], { env, encoding: 'utf8' });
     expect(run).toMatchObject({ status: 0, stderr: '' });
+  });
+
+  it('does not hide startup code from its guard', async () => {
+    // The connection's own method bypasses the client, so only the socket shows the statement.
+    const app = `import pg from 'pg'; const client = new pg.Client(url).on('error', () => {}); await client.connect();
+      say((await client.query('SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')).rows);
+      client.connection.query('DROP SCHEMA public'); await sleep(20_000);`;
+    const { said } = await loadOn('postgres', { ...own.servers.endpoints[0], tls: true, sslMode: 'no-verify' }, app);
+    expect(said).toEqual([[{ ssl: true }], expect.stringContaining('`DROP SCHEMA public` could change or drop')]);
   });
 });

@@ -15,6 +15,7 @@ import {
 } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
 import { realNames } from '../../base/outside-data.js';
+import { startupWords } from '../../user-code/permission.js';
 import { serverUseText } from '../../user-code/server-use.js';
 import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { growthKinds } from '../../contract/growth.js';
@@ -73,7 +74,7 @@ function countsGrowth({ thresholds }: Plan, { failover }: StrategyPlan, searches
 
 /** Adds the user's server to the replay commands, because a finding can need it, as with a pooler. */
 function withOwnServer(test: LockTest, endpoint: NodeEndpoint): LockTest {
-  const words = ['--postgres', serverUrl(withoutPassword(endpoint), 'postgres')];
+  const words = ['--postgres', serverUrl(withoutPassword(endpoint), 'postgres'), ...startupWords()];
   return {
     ...test,
     findings: test.findings.map((one) => (one.lockWords ? { ...one, lockWords: [...one.lockWords, ...words] } : one)),

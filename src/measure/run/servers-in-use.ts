@@ -3,6 +3,7 @@
  * and not from the servers.
  */
 import { type BackendName, type Fault, type Plan, type StrategyPlan, type Topology } from '../../contract/index.js';
+import { warnIfUnguarded } from '../../verify/own-lock/first-look.js';
 import { createTables } from '../../verify/own-lock/tables.js';
 import type { RunningServers, ServerHosts } from '../../backends/open-servers.js';
 import { sharedSessionsError, shimsFor } from '../../faults/shared/fault-needs.js';
@@ -132,8 +133,11 @@ export async function provisionAll(
     return group === null ? noServers : firstOf(all[groups.indexOf(group)], serverCount(topology));
   });
   try {
-    for (const [at, strategy] of strategies.entries())
-      await createTables(strategy, seen[at].endpoints, hosts.isExternal(strategy.backend));
+    for (const [at, strategy] of strategies.entries()) {
+      const isExternal = hosts.isExternal(strategy.backend);
+      if (isExternal) await warnIfUnguarded(strategy);
+      await createTables(strategy, seen[at].endpoints, isExternal);
+    }
     await Promise.all(proxies.map((one, at) => one.spreadOverZones(groups[at].topology)));
   } catch (cause) {
     await stop();

@@ -1,4 +1,5 @@
 import { guardConnections } from '../../backends/other-servers.js';
+import { guardStartup } from '../../backends/startup-writes.js';
 import { interceptWallClock } from '../../base/client-clock.js';
 import { LockbenchError } from '../../contract/index.js';
 import { loadPlugin, loadStrategy } from '../../user-code/plugins.js';
@@ -49,7 +50,7 @@ export class RoundRunner {
 
   async #connect(task: WorkerTask): Promise<Connection> {
     if (task.strategy.file !== null) shortenClientWarnings();
-    if (task.strategy.file !== null && task.strategy.calls === undefined) this.#guard(task);
+    if (task.strategy.file !== null && task.strategy.calls === undefined) await this.#guard(task);
     const connection = await connect(task);
     // Catch failed commands that the lock library does not handle. Otherwise, Node.js would end this worker and its
     // results would be lost.
@@ -62,7 +63,9 @@ export class RoundRunner {
     return connection;
   }
 
-  #guard({ plan, strategy }: WorkerTask): void {
+  async #guard({ plan, strategy, endpoints }: WorkerTask): Promise<void> {
+    const isExternal = plan.external[strategy.backend] !== undefined;
+    if (isExternal) await guardStartup({ lock: strategy, endpoints, keyPrefix: plan.keyPrefix, refuse: this.onError });
     guardConnections({
       lock: strategy,
       topology: strategy.topology,
@@ -70,7 +73,7 @@ export class RoundRunner {
         const { endpoints = [], resource } = this.#task ?? {};
         return [...endpoints, ...(endpoints[0]?.sentinel?.sentinels ?? []), ...(resource ? [resource] : [])];
       },
-      isExternal: plan.external[strategy.backend] !== undefined,
+      isExternal,
       refuse: this.onError,
     });
   }

@@ -8,6 +8,7 @@ import { windowMs } from '../../measure/metrics/warnings/of-measurement.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import type { Subject } from '../../rules/subject.js';
 import { subjectOf } from '../../rules/subject.js';
+import { startupWords } from '../../user-code/permission.js';
 import type { Summary } from '../shared/first-screen.js';
 import {
   type Block,
@@ -61,7 +62,7 @@ export function commonPage(
       ? { text: 'To repeat this run, use the same options and add:', command: `--seed ${seed}` }
       : {
           text: `To repeat this run with the same seed (${seed}):`,
-          command: commandLine(`--plan ${shellQuoted(`${folder}/plan.json`)}`),
+          command: commandLine(['--plan', shellQuoted(`${folder}/plan.json`), ...startupWords()].join(' ')),
         };
   const isElsewhere = runs.length > 0 && runs.every(({ lockTest }) => lockTest?.usedServers?.length === 0);
   const servers = isElsewhere ? ['servers that lockbench did not provide'] : serverProgramsOf(environment);

@@ -24,6 +24,8 @@ export interface Work {
   readonly origin: Origin;
   /** True for the callback of a timer, and the work that follows from it. */
   readonly isTimer?: true;
+  /** True for the work of a timer that loading has set. Its origin is the background. */
+  readonly isOfLoading?: boolean;
   /** The error with which this work was stopped. */
   stop?: Error;
 }
@@ -46,7 +48,8 @@ const clients =
 /** These packages change only their own caches. */
 const compilers = /^(tsx|jiti|ts-node|@babel\/register|@swc-node\/register|v8-compile-cache(-lib)?)$/;
 /** These files of lockbench stand between Node.js and the user's code, so they are on the stack of any work. */
-const interceptors = /\/(user-code\/(guard\/|connections\.|user-code\.)|virtual-time\/|calls\/app\/|lock-traffic\.)/;
+const interceptors =
+  /\/(user-code\/(guard\/|connections\.|user-code\.)|virtual-time\/|calls\/app\/|lock-traffic\.|startup-writes\.|client-commands\.)/;
 const deepStack = 200;
 const realTimeout = setTimeout;
 const mark = Symbol('lockbench work');
@@ -67,13 +70,14 @@ export function isAppTimer(stack: Error): boolean {
     : !clients.test(library);
 }
 
-function workOfTimer({ origin }: Work, timer: Marked): Work {
+function workOfTimer({ origin, isOfLoading = origin.isLoading === true }: Work, timer: Marked): Work {
   hasTimers ||= isAppTimer(stackHere());
   const isSchedule = (): boolean =>
     timer._repeat != null || packagesIn(stackHere()).some((name) => /cron|schedule/.test(name));
   return {
     origin: origin.kind === 'load' || (origin.kind === 'setup' && isSchedule()) ? background : origin,
     isTimer: true,
+    isOfLoading,
   };
 }
 
@@ -94,6 +98,9 @@ export function isStarting(): boolean {
 
 /** Returns whether the running code follows from loading the user's file, and serves no call. */
 export const isLoading = (): boolean => currentWork()?.origin.isLoading === true && app?.isInCall() !== true;
+
+/** Returns whether the running code follows from loading the user's file, also through timers. */
+export const followsLoading = (): boolean => isLoading() || currentWork()?.isOfLoading === true;
 
 /** V8 adds the functions that await the running code to its stack. */
 const isCalledByLockbench = (stack: Error): boolean => ownFilesIn(stack).some((file) => !interceptors.test(file));

@@ -3,8 +3,11 @@ import { RequestChild } from '../../user-code/child-process.js';
 import { isEndlessLoop } from '../../user-code/endless-loops.js';
 import { loadLimitMs, whileLoading } from '../../user-code/load-limit.js';
 import type { OtherServer } from '../../backends/other-servers.js';
+import { backends } from '../../backends/registry.js';
+import { isReadable } from '../../backends/startup-writes.js';
 import { defaultQuorumSize, type BackendName } from '../../contract/index.js';
-import { consentWords } from '../../user-code/permission.js';
+import { consentWords, currentPermission } from '../../user-code/permission.js';
+import { warnUser } from '../../user-code/warnings.js';
 import { isListVariable } from '../../user-code/server-variables.js';
 import type { LockSource } from '../real-time/protocol.js';
 import type { Spread } from './lock-spread.js';
@@ -58,6 +61,15 @@ const looks = new Map<string, Promise<FirstLook>>();
 /** @param listsVariables If false, `variables` stays empty and `namedInScripts` null. Watching them slows the lock down. */
 export function lookAtLock(strategy: LockSource, listsVariables = false): Promise<FirstLook> {
   return lookOnce({ kind: 'look', strategy, listsVariables });
+}
+
+/** Tells the user if lockbench cannot check what a lock sends to the user's own server while it loads. */
+export async function warnIfUnguarded(lock: LockSource): Promise<void> {
+  if (lock.file === null || currentPermission().allowsStartupWrites) return;
+  const reason = isReadable(lock.backend) ? (await lookAtLock(lock)).unseen : `uses ${backends[lock.backend].product}`;
+  if (reason === null) return;
+  const text = `${lock.label}: lockbench cannot keep this lock from changing your server while it loads, because it ${reason}`;
+  warnUser(text, `startup ${lock.file}`);
 }
 
 /**

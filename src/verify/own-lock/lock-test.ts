@@ -56,8 +56,6 @@ export interface LockTestRequest extends RealSetup {
   readonly hasGrowth?: boolean;
   /** True if the findings are compared with those of another version. Default: false */
   readonly isCompared?: boolean;
-  /** True if `endpoints` are servers of the user. Default: false */
-  readonly isExternal?: boolean;
   /** True to run only the base cases, and to inject no faults into them. Default: false */
   readonly isUnsearched?: boolean;
   onPhase?(text: string): void;

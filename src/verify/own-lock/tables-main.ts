@@ -3,7 +3,9 @@
  * it leaves open are closed on exit.
  */
 import { alreadyExists } from '../../backends/postgres/sql-rules.js';
-import { answerRequests } from '../../user-code/child-process.js';
+import { serverUrl } from '../../backends/registry.js';
+import { guardStartup } from '../../backends/startup-writes.js';
+import { answerRequests, failRequest } from '../../user-code/child-process.js';
 import { importFile } from '../../user-code/import-file.js';
 import { importPlugin } from '../../user-code/lock-file.js';
 import { errorOf } from '../../user-code/user-code.js';
@@ -34,10 +36,9 @@ async function setUp(file: string, urls: readonly string[]): Promise<SetupAnswer
   }
 }
 
-answerRequests(
-  ({ strategy, urls }: SetupRequest) =>
-    new Promise<SetupAnswer>((resolve, refuse) => {
-      nameServers(strategy, { urls }, refuse);
-      setUp(strategy.file!, urls).then(resolve, refuse);
-    }),
-);
+answerRequests(async ({ strategy, endpoints, isExternal }: SetupRequest) => {
+  const urls = endpoints.map((endpoint) => serverUrl(endpoint, strategy.backend));
+  if (isExternal) await guardStartup({ lock: strategy, endpoints, refuse: failRequest });
+  nameServers(strategy, { urls }, failRequest);
+  return setUp(strategy.file!, urls);
+});

@@ -5,12 +5,12 @@ import { printable } from '../../base/terminal-text.js';
 import { loadLimitMs } from '../../user-code/load-limit.js';
 import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
-import { serverUrl } from '../../backends/registry.js';
 
 export interface SetupRequest {
   readonly kind: 'setup';
   readonly strategy: LockSource;
-  readonly urls: readonly string[];
+  readonly endpoints: readonly NodeEndpoint[];
+  readonly isExternal: boolean;
 }
 
 export interface SetupAnswer {
@@ -59,9 +59,8 @@ export async function createTables(
         'If it needs more time, set --load-timeout.',
       ),
   });
-  const urls = endpoints.map((endpoint) => serverUrl(endpoint, backend));
   const answer = await child
-    .ask({ kind: 'setup', strategy, urls }, 2 * loadLimitMs(), 'ready')
+    .ask({ kind: 'setup', strategy, endpoints, isExternal }, 2 * loadLimitMs(), 'ready')
     .finally(() => child.kill());
   if (answer.note !== undefined) note(answer.note);
 }

@@ -2,6 +2,8 @@
 import { LockTraffic } from '../../backends/lock-traffic.js';
 import { exchangeTexts } from '../../backends/shared/exchange-text.js';
 import type { Exchange } from '../../backends/shared/exchanges.js';
+import { guardStartup } from '../../backends/startup-writes.js';
+import { placeOfUrl } from '../../user-code/server-variables.js';
 import { exitWithParent, sendToParentNow } from '../../user-code/child-process.js';
 import { interceptWallClock, stepWallClock } from '../../base/client-clock.js';
 import { delay, nowMs, watchStalls } from '../../base/clock.js';
@@ -48,7 +50,10 @@ async function open(request: OpenRequest): Promise<void> {
   marking.secret = request.markSecret;
   // The parent finds the test case of a command by the prefix of its lock name.
   const render = renderer({ names: `${RegExp.escape(namePrefix)}\\d+-` });
-  const connected = nameServers(strategy, servers, (error) => report({ kind: 'refused', error: errorData(error) }));
+  const refuse = (error: Error): void => report({ kind: 'refused', error: errorData(error) });
+  const addresses = servers.urls.map(placeOfUrl);
+  if (request.isExternal) await guardStartup({ lock: strategy, endpoints, addresses, keyPrefix: namePrefix, refuse });
+  const connected = nameServers(strategy, servers, refuse);
   const endRecording = recordSentCommands();
   if (['zookeeper', 'etcd'].includes(strategy.backend))
     new LockTraffic(endpoints, strategy.backend).observer = {

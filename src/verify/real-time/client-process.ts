@@ -19,6 +19,8 @@ import { lockServersAt } from '../../backends/registry.js';
 export interface ClientSetup {
   readonly strategy: StrategyPlan;
   readonly endpoints: readonly NodeEndpoint[];
+  /** True if `endpoints` are servers of the user. Default: false */
+  readonly isExternal?: boolean;
   /** Prefix of the lock names in all test cases. */
   readonly namePrefix: string;
   /** True if the process connects through proxies. False if it must connect to the servers directly. */
@@ -78,7 +80,7 @@ export class ClientProcess {
     );
 
   async #open(warmUpName: string): Promise<Opened> {
-    const { strategy, endpoints, hasProxies, namePrefix } = this.setup;
+    const { strategy, endpoints, isExternal = false, hasProxies, namePrefix } = this.setup;
     const result = new Promise<Opened | LockError>((resolve) => (this.#onOpened = resolve));
     if (hasProxies)
       this.proxies = await Promise.all(
@@ -89,7 +91,7 @@ export class ClientProcess {
       strategy.backend,
     );
     const naming = { namePrefix, warmUpName, markSecret: marking.secret };
-    this.#child.send({ kind: 'open', strategy, servers, endpoints, ...naming, clients: this.clients });
+    this.#child.send({ kind: 'open', strategy, servers, endpoints, isExternal, ...naming, clients: this.clients });
     const openLimitMs = loadLimitMs() + warmUpLimitMs;
     const stop = after(openLimitMs, () =>
       this.#onOpened({

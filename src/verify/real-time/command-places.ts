@@ -2,33 +2,16 @@
  * Finds the line of the user's code that has sent a command. The proxy sees only bytes, so the client process reports
  * the line when the lock passes the command to `pg`, ioredis or node-redis.
  */
-import { around } from '../../user-code/guard/around.js';
-import { onLoad } from '../../user-code/on-load.js';
+import { onClientCommands } from '../../user-code/client-commands.js';
 import { stackHere, type Place } from '../../user-code/user-code.js';
 import { commandPlaceIn } from '../../user-code/generic-wrapper.js';
 
-/** Returns a statement without its parameters, or all words of a Redis command. */
-function wordsOf(command: unknown): readonly unknown[] {
-  if (Array.isArray(command)) return command;
-  if (typeof command !== 'object' || command === null) return [command];
-  const { text, name, args = [] } = command as { text?: string; name?: string; args?: unknown[] };
-  return text === undefined ? [name, ...args] : [text];
-}
-
-/** Call this in the client process, before it loads the lock. */
+/** Call this in the client process, before it loads the lock. Reports a statement without its parameters. */
 export function watchCommands(report: (command: string, place: Place) => void): void {
-  const watch = (prototype: object | undefined, method: string): void => {
-    if (prototype === undefined || !(method in prototype)) return;
-    around(prototype, method, (args, go) => {
-      const place = commandPlaceIn(stackHere());
-      if (place !== null) report(Buffer.from(wordsOf(args[0]).join()).toString('latin1'), place);
-      return go(args);
-    });
-  };
-  onLoad(/\/node_modules\/(pg-pool\/index|pg\/lib\/client)\.js$/, (type) => watch(type['prototype'], 'query'));
-  onLoad(/\/node_modules\/(ioredis\/built\/Redis|@redis\/client\/dist\/lib\/client\/index)\.js$/, (exports) =>
-    watch(exports['default']?.prototype, 'sendCommand'),
-  );
+  onClientCommands((backend, read) => {
+    const place = commandPlaceIn(stackHere());
+    if (place !== null) for (const words of read()) report(backend === 'postgres' ? words[0] : words.join(), place);
+  });
 }
 
 /** The lines that one client process has reported. */

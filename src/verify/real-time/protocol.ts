@@ -11,6 +11,8 @@ export interface OpenRequest {
   readonly strategy: LockSource;
   readonly servers: LockServers;
   readonly endpoints: readonly NodeEndpoint[];
+  /** True if `endpoints` are servers of the user. */
+  readonly isExternal: boolean;
   /** Prefix of the lock names in all test cases. */
   readonly namePrefix: string;
   /** Makes the marks of hidden values equal in all processes. Never stored. */

@@ -30,7 +30,7 @@ import type { StoredLocks } from './stored-locks.js';
 import { protocols } from './protocol-proxy.js';
 import { backends } from '../../backends/registry.js';
 
-export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints'> {
+export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints' | 'isExternal'> {
   /** Prefix of all lock names. */
   readonly keyPrefix: string;
   readonly signal: AbortSignal;

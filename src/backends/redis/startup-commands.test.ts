@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+import { whyHarmful } from './startup-commands.js';
+
+const why = (command: string): string | null => whyHarmful(command.split(' '), (key) => key.startsWith('own'));
+
+it.each(
+  [
+    ['hello 3', 'AUTH app secret', 'SELECT 2', 'CLIENT SETNAME app', 'cluster slots', 'SENTINEL sentinels main'],
+    ['GET a', 'HGETALL a', 'SCAN 0', 'ZRANGEBYSCORE a 0 1', 'XREAD STREAMS a 0', 'PTTL a', 'EVAL_RO x 1 a'],
+    ['SUBSCRIBE a', 'MULTI', 'EXEC', 'CONFIG GET x', 'SCRIPT LOAD x', 'FUNCTION LOAD x'],
+    ['SET own a', 'HSET own a b', 'DEL own1 own2', 'MSET own1 a own2 b', 'EVALSHA x 2 own1 own2 a', 'PUBLISH own a'],
+  ].flat(),
+)('lets %s pass', (command) => expect(why(command)).toBeNull());
+
+it.each(
+  [
+    ['FLUSHALL', 'DEL a', 'DEL own a', 'DEL a own', 'SET a own', 'SET a 1 NX', 'MSET own 1 a own', 'RENAME own a'],
+    ['GETDEL a', 'GETEX a PERSIST', 'SORT own STORE a', 'SUNIONSTORE a own', 'LMOVE own a LEFT LEFT', 'PUBLISH a own'],
+    ['EVAL x 0 own', 'EVAL x 2 own a', 'FCALL own 1 a', 'XREADGROUP GROUP g c STREAMS a >', 'NEWCOMMAND own'],
+    ['CONFIG SET x y', 'CLIENT KILL ID 1', 'SCRIPT FLUSH', 'FUNCTION LOAD REPLACE x', 'SENTINEL FAILOVER main'],
+  ].flat(),
+)('stops %s', (command) => expect(why(command)).toContain('could change data'));
