@@ -44,22 +44,20 @@ describe('a made-up secret is in no output or file', { timeout: 180_000 }, () =>
   });
 
   it('of a simulation on the wall clock', long, async () => {
-    const { out } = await runWithoutLeak(roomWith(file), `simulate ${lock} --real-time ${story} ${reports}`);
-    expect(out).toMatch(/SET <\d>:the-lock <\d> PX 1000/);
+    const command = `simulate ${lock} --real-time --story ttl=1000,p1@0+2500,p2@1200+2500 ${reports}`;
+    const { out } = await runWithoutLeak(roomWith(file), command);
+    expect(out).toMatch(/ sends DEL <\d>:the-lock → /);
   });
 
-  it.for([
-    [file, '--stories 0 -d 300ms'],
-    [appFile, ''],
-  ])('of a comparison of %s', long, async ([name, options]) => {
+  it.for([file, appFile])('of a comparison of %s', long, async (name) => {
     const room = roomWith(name);
     writeFileSync(join(room, '.gitignore'), 'node_modules\nresults');
     writeFileSync(join(room, 'package.json'), '{}');
     for (const command of ['init -b main', 'add .', '-c user.name=x -c user.email=x@x commit -m main'])
       await git(room, command.split(' '));
     writeFileSync(join(room, name), '// Changed\n', { flag: 'a' });
-    const command = `compare ./${name} --env REDIS_URL --against main --verbose ${reports} ${options}`;
-    expect((await runWithoutLeak(room, command.trim())).out).toMatch(/existing/);
+    const command = `compare ./${name} --env REDIS_URL --against main --verbose ${reports}`;
+    expect((await runWithoutLeak(room, command)).out).toMatch(/existing/);
   });
 
   it('of a scorecard', { ...long, timeout: 600_000 }, async () => {

@@ -1,5 +1,5 @@
 /** Runs a command with code that sends made-up secrets, and searches all that it prints and stores for them. */
-import { copyFileSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { copyFileSync, existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'vitest';
 import { bench, makeTempFolder, type Ended } from '../testing.js';
@@ -19,13 +19,14 @@ export function roomWith(...files: readonly string[]): string {
 }
 
 export function expectNoLeak(room: string, { out, err }: Ended): void {
+  expect(existsSync(join(room, 'results')), err).toBe(true);
   const files = readdirSync(join(room, 'results'), { recursive: true, withFileTypes: true }).filter((one) =>
     one.isFile(),
   );
   // Random bytes in a file of records can look like a mark.
   const texts = files.map(({ parentPath, name }) => [
     name,
-    readFileSync(join(parentPath, name), name.endsWith('.chunk') ? 'latin1' : 'utf8'),
+    readFileSync(join(parentPath, name), /\.chunk$|^resource\.log$/.test(name) ? 'latin1' : 'utf8'),
   ]);
   expect(texts.length, err).toBeGreaterThan(0);
   const leaks = [['stdout', out], ['stderr', err], ...texts].flatMap(([name, text]) => {

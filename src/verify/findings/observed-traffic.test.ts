@@ -24,3 +24,10 @@ it('merges repeats that differ in a hidden value, without naming one of them', (
   const events = eventsOf(history, null, { refusals: [] } as unknown as TestCaseVerdict, null);
   expect(numbered(events[0].text)).toBe('A <1> ? (2 times)');
 });
+
+it('merges the repeats of a Redis command only if they have one key', () => {
+  const written = new Written().works('A', 10, 20, { calledMs: 0 });
+  for (const [atMs, key] of ['a', 'a', 'b'].entries()) written.sends('A', atMs, `GET ${key}`, '$-1');
+  const events = eventsOf(written.history, null, { refusals: [] } as unknown as TestCaseVerdict, null);
+  expect(events.slice(0, 2).map(({ text }) => text)).toEqual(['A sends GET a → nil (2 times)', 'A sends GET b → nil']);
+});

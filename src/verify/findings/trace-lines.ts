@@ -167,13 +167,16 @@ function requestEvents(
     change?.change === 'extended' ||
     request.answers.length === 0 ||
     request.answers[0]!.startsWith('-');
+  // A Redis command for another key is no repeat. The first parameter of SQL can be a token.
+  const [name = '', key] = request.commands[0] ?? [];
+  const sameAs = `${who} ${request.signature} ${change?.change} ${/\s/.test(name) ? '' : key}`;
   const sent: Traced = {
     kind: 'command',
     atMs: executedMs === Infinity ? atMs + 2e-6 : executedMs,
     text,
     place: sender.place,
     isKey: isCause,
-    ...(isUsual ? { sameAs: `${who} ${request.signature} ${change?.change}`, reply: request.answers.join() } : {}),
+    ...(isUsual ? { sameAs, reply: request.answers.join() } : {}),
   };
   const cause = violation?.cause;
   if (cause?.kind !== 'changed' || cause.state.request !== request) return [sent];
