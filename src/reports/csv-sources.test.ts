@@ -218,7 +218,7 @@ it('fills the columns of a scorecard', () => {
 
 it('fills the columns of a simulation', () => {
   expect(csvRowsOf(simulationPage(recordOf<Simulation>('simulate-bug'), 5, ''))).toEqual([
-    { strategy: 'our-lock', stories: 173, mistake: 'overlap', trouble: 'long-jobs', story: 1 },
+    { strategy: 'our-lock', stories: 174, mistake: 'overlap', trouble: 'long-jobs', story: 1 },
   ]);
 });
 

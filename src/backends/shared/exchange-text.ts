@@ -21,7 +21,7 @@ const longestText = 300;
 const sentScripts = new Map<string, string>();
 const mostScripts = 100;
 
-interface Wording {
+export interface Wording {
   readonly render: Render;
   /** Default: those of this worker */
   readonly scripts?: ReadonlyMap<string, string>;

@@ -27,7 +27,7 @@ it('attributes an EVAL after NOSCRIPT to the client that sent the EVALSHA', asyn
   const { code, out } = await bench(['simulate', adapter('shared-handle'), '--story', 'ttl=1000,p1@0+1250,p1@rival'])
     .ended;
   expect(code).toBe(5);
-  expect(out).toMatch(/A sent EVAL /);
+  expect(out).toMatch(/A sent script\(GET, DEL\) the-lock <1> → 1 /);
 });
 
 it('names the write that makes a release throw, and no fix that leaves the throw', async () => {

@@ -13,7 +13,7 @@ it('gives the calculated waits for recorded bursts on one key', async () => {
   const args = ['--strategy', 'single-fair', '--load', load, '--warmup', '300ms', '--format', 'json'];
   const { code, out } = await bench(args).ended;
   const [{ requests, latencyUs, load: shown }] = (JSON.parse(out) as Result).runs;
-  expect([code, requests.asked, requests.succeeded, shown.keyNames]).toEqual([0, 12, 12, ['tenant-1', '=other']]);
+  expect([code, requests.asked, requests.succeeded, shown.keyNames]).toEqual([0, 12, 12, ['tenant-1', '<1>']]);
   // Each burst waits for 0, 1, 2, 3 and 4 jobs, and the other key for none. A slow machine adds only parts of a job.
   const inJobs = (us: number): number => Math.floor(us / 300_000 + 0.1);
   const { mean, max } = latencyUs.response;

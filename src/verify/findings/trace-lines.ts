@@ -3,6 +3,7 @@ import { basename } from 'node:path';
 import { hideSecrets } from '../../base/passwords.js';
 import { formatMs } from '../../base/units.js';
 import { generalized } from '../../base/placeholders.js';
+import { patternOf } from '../../base/message-patterns.js';
 import type { Place } from '../../user-code/user-code.js';
 import type { TraceEvent } from '../../contract/index.js';
 import { faultKinds, serversText } from '../test-cases/faults.js';
@@ -167,9 +168,9 @@ function requestEvents(
     change?.change === 'extended' ||
     request.answers.length === 0 ||
     request.answers[0]!.startsWith('-');
-  // A Redis command for another key is no repeat. The first parameter of SQL can be a token.
-  const [name = '', key] = request.commands[0] ?? [];
-  const sameAs = `${who} ${request.signature} ${change?.change} ${/\s/.test(name) ? '' : key}`;
+  // A Redis command for another kind of key is no repeat. The first parameter of SQL can be a token.
+  const [name = '', key = ''] = request.commands[0] ?? [];
+  const sameAs = `${who} ${request.signature} ${change?.change} ${/\s/.test(name) ? '' : patternOf(key)}`;
   const sent: Traced = {
     kind: 'command',
     atMs: executedMs === Infinity ? atMs + 2e-6 : executedMs,

@@ -2,8 +2,8 @@
 import { basename } from 'node:path';
 import { contentOf } from '../../backends/redis/redis-conversation.js';
 import type { Reply } from '../../backends/shared/conversation.js';
-import { decoded, noteScripts, trafficTexts } from '../../backends/shared/exchange-text.js';
-import { renderer, type Render } from '../../base/outside-data.js';
+import { decoded, noteScripts, trafficTexts, type Wording } from '../../backends/shared/exchange-text.js';
+import { renderer } from '../../base/outside-data.js';
 import { formatMs } from '../../base/units.js';
 import { shortened } from '../../base/words.js';
 import type { LockError, Place } from '../../user-code/user-code.js';
@@ -26,15 +26,22 @@ export function errorText({ text, place }: LockError): string {
   return place === null ? line : `${line} (${placeText(place)})`;
 }
 
-/** Returns the renderer for a test run. The numbers that lockbench knows there are its TTL and the fencing tokens. */
-function rendererOf({ ttlMs, isVirtual, jobs }: TestCaseHistory): Render {
-  const counters = jobs.flatMap(({ fence }) => fence ?? []);
-  return renderer({ ...supplied, durationsMs: [ttlMs], counters, ...(isVirtual && { nowMs: epochMs }) });
+const wordings = new WeakMap<TestCaseHistory, Wording>();
+
+/** Returns what a finished test run says about its commands: its TTL, its fencing tokens, its clock and its scripts. */
+function wordingOf(history: TestCaseHistory): Wording {
+  return wordings.getOrInsertComputed(history, ({ ttlMs, isVirtual, jobs, requests }) => {
+    const known = { durationsMs: [ttlMs], counters: jobs.flatMap(({ fence }) => fence ?? []) };
+    const scripts = new Map<string, string>();
+    for (const request of requests) noteScripts(request, scripts);
+    const render = renderer({ ...supplied, ...known, ...(isVirtual && { nowMs: epochMs }) });
+    return { render, scripts, longestStatement: maxSqlLength };
+  });
 }
 
 /** Renders a key or a token from the bytes of a request. The result can contain marks. */
 export function wordText(history: TestCaseHistory, meaning: 'name' | 'value', bytes: string): string {
-  return shortened(rendererOf(history)(meaning, decoded(bytes)), maxCommandLength);
+  return shortened(wordingOf(history).render(meaning, decoded(bytes)), maxCommandLength);
 }
 
 /** Decodes an answer, which a history has in the Redis protocol even if it came from PostgreSQL. */
@@ -50,12 +57,8 @@ function replyOf(answer: string, isSql: boolean): Reply | undefined {
 /** Formats a request and its reply, for example as "DEL the-lock → 1". The result can contain marks. */
 export function requestText(history: TestCaseHistory, { commands, answers, fate }: Request): string {
   const isSql = /[^\w.]/.test(commands[0]?.[0] ?? '');
-  const scripts = new Map<string, string>();
-  // Only the text of a script says what its hash stands for.
-  if (commands.some(([name]) => /^EVALSHA/i.test(name))) for (const one of history.requests) noteScripts(one, scripts);
-  const wording = { render: rendererOf(history), scripts, longestStatement: maxSqlLength };
   const reply = replyOf(answers.find((one) => one.startsWith('-')) ?? answers.at(-1) ?? '', isSql);
-  const texts = trafficTexts(isSql ? 'postgres' : 'redis', commands, reply, wording);
+  const texts = trafficTexts(isSql ? 'postgres' : 'redis', commands, reply, wordingOf(history));
   const answer = fate === 'refuse' ? 'an error' : shortened(texts.reply, maxCommandLength);
   return `${shortened(texts.command, isSql ? maxStatementLength : maxCommandLength)} → ${answer}`;
 }

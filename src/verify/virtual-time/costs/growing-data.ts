@@ -1,4 +1,5 @@
 /** The conditions of `growth.ts` that need only one client: a full database, many lock names, and a slow server. */
+import { shownNames } from '../../../base/outside-data.js';
 import { hashOf } from '../../test-cases/recorder.js';
 import { kindOf } from '../command-kinds.js';
 import type { Client, CostStage, JobTimes, Sent } from './cost-stage.js';
@@ -143,7 +144,12 @@ export async function lockNames(stage: CostStage, size: number): Promise<Reading
 function leftBy(traced: readonly Sent[], key: string | undefined, name: string): Reading['cause'] {
   if (key === undefined) return undefined;
   const cause = usualCause('leaves', [traced.findLast(({ words }) => words!.includes(key))]);
-  return { how: 'leaves', origin: null, ...cause, keys: [key.replace(name, 'NAME')] };
+  return {
+    how: 'leaves',
+    origin: null,
+    ...cause,
+    keys: shownNames([key], { names: RegExp.escape(name), label: 'NAME' }),
+  };
 }
 
 const countEntries = `local lengths = { list = 'llen', set = 'scard', zset = 'zcard', hash = 'hlen', stream = 'xlen' }
@@ -158,7 +164,7 @@ function filledBy({ servers: [server] }: CostStage, traced: readonly Sent[], ent
   if (key === undefined) return undefined;
   const writes = traced.filter(({ words }) => words !== null && words.includes(key) && mayAddEntries.test(words[0]));
   const places = new Set(writes.map(({ origin }) => `${origin?.file}:${origin?.line}`));
-  return { how: 'fills', origin: null, ...(places.size === 1 && usualCause('fills', writes)), keys: [key] };
+  return { how: 'fills', origin: null, ...(places.size === 1 && usualCause('fills', writes)), keys: shownNames([key]) };
 }
 
 /** Returns the commands whose script no other one of them has. */

@@ -2,6 +2,7 @@
 import { tracedProcesses, type Client, type CostStage, type JobTimes } from './cost-stage.js';
 import { commandsIn, usualCause, type Reading, type Readings } from './readings.js';
 import { sum } from '../../../base/sum.js';
+import { shownNames } from '../../../base/outside-data.js';
 
 const name = 'the-lock';
 const jobMs = 10;
@@ -125,7 +126,7 @@ export async function quitters(stage: CostStage, size: number): Promise<Readings
   return {
     'growth.quitters.wait': {
       value: 1000 * waitMs,
-      cause: cause && { ...cause, keys: shortest.map((key) => key.replace(name, 'NAME')) },
+      cause: cause && { ...cause, keys: shownNames(shortest, { names: RegExp.escape(name), label: 'NAME' }) },
     },
   };
 }
