@@ -54,7 +54,11 @@ export function leaseOf(history: TestCaseHistory, job: Job): Lease {
   const kept = lastWrites.map((write, server) =>
     write === null || isRemoved(states[server]!, write, job) ? null : write,
   );
-  const held = kept.some((write) => write !== null) ? kept : lastWrites;
+  // If all of them are gone, the job has lost its key early, unless another client of the process had written it.
+  const lost = lastWrites.map((write) =>
+    (write?.request?.sender.client ?? call.client) === call.client ? write : null,
+  );
+  const held = kept.some((write) => write !== null) ? kept : lost;
   // A job locks one shard, so a key of its process on another one belongs to another job.
   const isOwn = ({ request }: KeyState): number => Number(request?.sender.client === call.client);
   const [onShard] = held.filter((write) => write !== null).sort((a, b) => isOwn(b) - isOwn(a) || b.atMs - a.atMs);
