@@ -74,13 +74,17 @@ export function valueOfMetric(name: string, run: RunResult): number {
   return typeof value === 'number' ? value : Infinity;
 }
 
-/** Returns the settings that meet the thresholds, the best first, the metric that ranks them, and those that tie with the best. */
+/**
+ * Returns the settings that meet the thresholds, the best first, the metric that ranks them, and those that tie with the
+ * best. If none meets them clearly, ranks those that stayed within them.
+ */
 export function rankedSettings(all: readonly AssessedSetting[]): {
   metric: string;
   ranked: readonly AssessedSetting[];
   tied: readonly AssessedSetting[];
 } {
-  const meeting = all.filter(({ outcome }) => outcome === 'meets');
+  const byOutcome = Map.groupBy(all, ({ outcome }) => outcome);
+  const meeting = byOutcome.get('meets') ?? byOutcome.get('too close') ?? [];
   const limited = meeting
     .at(0)
     ?.run.thresholds.find(({ metric, operator }) => isLatency(metric) && operator.startsWith('<'));
@@ -107,12 +111,12 @@ export function tuningExitCode(runs: readonly SweepRun[]): number {
 
 /**
  * Returns the setting to simulate next: the best one that has shown no bug. If no setting meets the thresholds, one is
- * still simulated, because the lock may have a bug with all of them. That is one which may yet meet them. Null if nothing is left to do.
+ * still simulated, because the lock may have a bug with all of them. Null if nothing is left to do.
  */
 export function nextToSimulate(runs: readonly SweepRun[]): AssessedSetting | null {
   const all = assessSettings(runs);
   const best = rankedSettings(all).ranked.at(0);
   if (best !== undefined) return isSimulated(best.run) ? null : best;
   if (all.some(({ run }) => isSimulated(run))) return null;
-  return all.find(({ outcome }) => outcome === 'too close') ?? all.at(0) ?? null;
+  return all.at(0) ?? null;
 }

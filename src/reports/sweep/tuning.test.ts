@@ -190,6 +190,12 @@ it('does not pass a p99 just below its limit, and says how long to measure', asy
   expect(words).toMatch(/Too close to tell for P99=950: wait.p99 is .* Measure it with --duration 1[5-9]0s/);
 });
 
+it('names its best setting even if no limit is confirmed', async () => {
+  const { sweep, words } = await tune(['1050', '970', '950']);
+  expect(sweep.exitCode).toBe(4);
+  expect(words).toMatch(/Best so far: P99=950\. It met every limit, but the run is too short to confirm wait\.p99<1s/);
+});
+
 it('fails a p99 just above its limit', async () => {
   const { sweep, words } = await tune(['300', '1050']);
   expect([sweep.exitCode, words]).toEqual([4, expect.not.stringMatching(/too close/i)]);

@@ -98,7 +98,7 @@ function answerOf(all: readonly AssessedSetting[]): readonly string[] {
   const buggy = all.filter(({ run }) => bugsOf(run).length > 0);
   const bugs = buggy.length === 0 ? [] : [`The simulation found a bug with ${namesOf(buggy)}.`];
   if (best === undefined) {
-    const isOpen = all.some(({ outcome }) => outcome === 'too close' || outcome === 'inconclusive');
+    const isOpen = all.some(({ outcome }) => outcome === 'inconclusive');
     const isAboutGoal = goal !== '' && all.every(({ outcome }) => outcome !== 'unsafe' && outcome !== 'warns');
     return [
       [`No setting ${isAboutGoal ? `${isOpen ? 'clearly ' : ''}meets ${goal}` : 'can be recommended'}.`, ...bugs].join(
@@ -126,8 +126,11 @@ function answerOf(all: readonly AssessedSetting[]): readonly string[] {
   const safety = best.run.lockTest?.isUnsearched
     ? 'Its base cases passed, but no faults were injected'
     : 'Its simulation found no bug';
+  const unconfirmed = inWords(best.closeCalls.map(({ threshold }) => threshold.text));
   return [
-    `Recommended: ${settingText(best.settings)}. ${reason}. ${safety}.`,
+    best.outcome === 'meets'
+      ? `Recommended: ${settingText(best.settings)}. ${reason}. ${safety}.`
+      : `Best so far: ${settingText(best.settings)}. It met every limit, but the run is too short to confirm ${unconfirmed}. ${safety}.`,
     ...bugs,
     ...(failed.length === 0 ? [] : [`Failed: ${namesOf(failed)}.`]),
   ];
