@@ -5,7 +5,8 @@ type Text = { readonly text: string };
 
 /** The values of each warning, by its code. A share is a number from 0 to 1. */
 export interface WarningValues {
-  'not-recovered': NoValues;
+  /** `isRecurring` is true if a similar outage had ended before. Default: false */
+  'not-recovered': { readonly isRecurring?: true };
   'lease-outlasted': { readonly share: number | null };
   'requests-failed': { readonly share: number | null };
   'uncontended-failed': { readonly share: number };

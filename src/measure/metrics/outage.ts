@@ -46,3 +46,9 @@ export function withOutagesOf(kind: 'all keys' | 'blocked keys', run: RunResult)
   if (run.outages === null) return kind === 'all keys' ? run : { ...run, outages: [] };
   return { ...run, outages: run.outages.filter(isOfKind) };
 }
+
+/** Returns whether an outage has not ended, but is too much like an earlier one to show that the lock stays down. */
+export function isRecurring(run: RunResult): boolean {
+  const last = longestOutage(run);
+  return last?.untilMs === null && (run.outages ?? []).some((one) => one.hasEnded && last.ms < 2 * lengthOf(one));
+}

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { assessAlone } from '../../measure/metrics/status.js';
 import { troubleAnswer } from './fault-answer.js';
 import { hasBlockedRenewal } from './incidents.js';
 import { failed, fault, run, undecided, type RunChanges, series } from './testing.js';
@@ -52,4 +53,18 @@ it.each([
   const points = medians.map((p50Us, at) => ({ ...series([9, 9, 9])[at], p50Us }));
   const faults = [fault({ medianUs: { before: 410, during: 3600, after: 410 } })];
   expect(troubleAnswer([run('a', { faults, series: points })])).toHaveLength(sentences);
+});
+
+it.each([
+  [8000, 'had repeated outages of up to 1.00s, and the last one lasted until the end of the run'],
+  [7000, 'did not recover'],
+])('tells a recurring stall from a lock that stays down, since %i ms', (fromMs, text) => {
+  const outages = [
+    { round: 1, fromMs: 3000, untilMs: 4000, hasEnded: true },
+    { round: 1, fromMs, untilMs: 9000, hasEnded: false },
+  ];
+  const result = run('a', { outages });
+  expect(troubleAnswer([result])[0]).toContain(text);
+  const warning = assessAlone(result, false).warnings.find(({ code }) => code === 'not-recovered');
+  expect(warning?.values).toEqual(fromMs === 8000 ? { isRecurring: true } : {});
 });

@@ -3,8 +3,9 @@ import { formatCount, formatMs, formatPercent, formatSettingMs, formatUs } from 
 import { inWords, plural, rangeText } from '../../base/words.js';
 import type { RunResult, FaultRecord } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
-import { longestOutage } from '../../measure/metrics/outage.js';
+import { isRecurring, longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
+import { lengthOf } from '../../rules/outages.js';
 import { blockerOf, namesOf, pluralNounOf, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
 import { hasManyFailures, medianCell } from './waits.js';
 import { failedFromLoad } from './load-warnings.js';
@@ -85,6 +86,11 @@ function failures({ isFromLoad }: { readonly isFromLoad: boolean }): Trouble {
 
 /** The troubles of a lock, the worst one first. Failures that a fault did not cause come after all that it did. */
 const troubles: readonly Trouble[] = [
+  {
+    of: (run) => (isRecurring(run) ? Math.max(...(run.outages ?? []).map(lengthOf)) : null),
+    format: formatMs,
+    text: (size) => `had repeated outages of up to ${size}, and the last one lasted until the end of the run`,
+  },
   {
     of: (run) => outageMs(run, { hasEnded: false, isOfSomeKeys: false }),
     format: formatMs,

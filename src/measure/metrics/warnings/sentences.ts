@@ -101,7 +101,7 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
   'not-recovered': {
     meaning: 'an outage lasted until the end of the run',
     brief: 'did not recover',
-    text: () => 'did not recover',
+    text: (all) => (all.every(({ isRecurring }) => isRecurring) ? 'had repeated outages' : 'did not recover'),
   },
   'lease-outlasted': {
     meaning: 'at least 1 % of the jobs outlasted their lease, and no fault caused that',

@@ -6,6 +6,7 @@ import { subjectOf } from '../../../rules/subject.js';
 import { exportedAssessment } from '../exported.js';
 import { failedShare } from '../failed.js';
 import { hasUnderstatedWaits } from '../open-requests.js';
+import { isRecurring } from '../outage.js';
 import { heapGrowthOf, notableGrowth } from '../../../rules/soak.js';
 
 /** From this share, failed requests or late jobs are worth a warning. */
@@ -100,7 +101,8 @@ export function troublesOf(run: RunResult): readonly Warning[] {
   const failed = failedShare(run);
   const uncontendedFailed = run.freeKey?.failedShare ?? 0;
   const found: Warning[] = [];
-  if (exportedAssessment(run).neverRecovered) found.push({ code: 'not-recovered', lock, values: {} });
+  if (exportedAssessment(run).neverRecovered)
+    found.push({ code: 'not-recovered', lock, values: isRecurring(run) ? { isRecurring: true } : {} });
   if ((run.faults.length === 0 || run.overrunJobs !== undefined) && outlastsLease(run))
     found.push({ code: 'lease-outlasted', lock, values: { share: outlastedShare(run) } });
   found.push(...growthWarnings(run));
