@@ -28,3 +28,16 @@ it('gives no permission for another server without a terminal, unless --allow-ot
   });
   expect(other.connections).toBe(0);
 });
+
+it.each([
+  ['redis', 1],
+  ['postgres', 0],
+])('says if the function setup of an adapter for %s is not called', async (backend, count) => {
+  const file = join(makeTempFolder(), 'lock.mjs');
+  writeFileSync(file, 'export const setup = () => {}; export const withLock = (name, ttlMs, job) => job();');
+  const topology = { kind: 'single', nodes: 1, replicas: 0 };
+  const locks = [{ label: 'lock', file, backend, env: [], topology } as unknown as StrategyPlan];
+  const notes: string[] = [];
+  await permissionFor({ locks }, {}, { note: (text) => void notes.push(text) });
+  expect(notes.filter((text) => text.includes('setup is not called'))).toHaveLength(count);
+});

@@ -32,7 +32,7 @@ export async function permissionFor(
   const own = [...new Map(files.map((lock) => [`${lock.backend} ${lock.file}`, lock])).values()];
   const looks = await Promise.all(own.map(async (lock) => ({ lock, ...(await lookAtLock(lock)) })));
   await Promise.all(own.map(requireSentinels));
-  for (const { lock, speaks, servers } of looks) {
+  for (const { lock, speaks, servers, hasSetup } of looks) {
     const { label, backend, env } = lock;
     if (servers.some(({ address }) => address.includes(',')))
       throw new LockbenchError('BAD_PLUGIN', `${label} takes a list of addresses for one host`, listHint(lock) ?? '');
@@ -41,6 +41,10 @@ export async function permissionFor(
         'BAD_ARGUMENT',
         `${label} uses a client for ${backends[speaks].product}, but the selected backend is ${backends[backend].product}`,
         `Use --backend ${speaks}.`,
+      );
+    if (hasSetup && env !== undefined && backend !== 'postgres')
+      progress.note(
+        `${label}: its function setup is not called, because that only creates tables for PostgreSQL. Call it in your file`,
       );
     if (env !== undefined && backend !== 'redis')
       progress.note(`${label}: runs on ${backends[backend].product}. To choose another backend, set --backend`);

@@ -4,6 +4,7 @@ import {
   LockbenchError,
   type Guarantees,
   type LockModule,
+  type LockServers,
   type ModuleLock,
   type StrategyPlan,
 } from '../contract/index.js';
@@ -116,6 +117,13 @@ export function nameOfFile(file: string): string {
 /** Imports a user's file and returns its lock as a `LockModule`. Null if the file exports a full `LockStrategy`. */
 export async function loadLockModule(file: string, isNew = false): Promise<LockModule | null> {
   return lockModuleOf(await importPlugin('strategy', file, isNew), file);
+}
+
+/** Returns the function `setup` of a user's file, or of its default export. */
+export async function setupIn(file: string): Promise<((servers: LockServers) => unknown) | undefined> {
+  const owners = [await importPlugin('strategy', file), await importFile(file, false)] as readonly UserModule[];
+  const owner = owners.find(({ setup }) => typeof setup === 'function');
+  return (owner?.['setup'] as ((servers: LockServers) => unknown) | undefined)?.bind(owner);
 }
 
 /** If the user exports a function with three parameters, lockbench calls it as `withLock(key, ttlMs, job)`. */

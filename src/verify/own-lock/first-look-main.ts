@@ -8,7 +8,7 @@ import { after, delay } from '../../base/clock.js';
 import { addressOf, protocolOf } from '../../user-code/connections.js';
 import { watchUnseenCode } from '../../user-code/guard/started-code.js';
 import { standInPackages } from '../../user-code/import-file.js';
-import { loadLockModule, lockModuleIn } from '../../user-code/lock-file.js';
+import { loadLockModule, lockModuleIn, setupIn } from '../../user-code/lock-file.js';
 import { isListVariable, serverVariables } from '../../user-code/server-variables.js';
 import { standInMasterName, startStandInServer } from '../../user-code/stand-in-server.js';
 import { isUserCode, replaceExit } from '../../user-code/user-code.js';
@@ -33,8 +33,17 @@ const acquirePauseMs = 100;
 const otherNames = Array.from({ length: 12 }, (_, at) => `${at.toString(36).repeat(at % 4)}${key}:${at}`);
 /** Number of further processes that are imitated, to show whether the server depends on the process. */
 const otherProcesses = 6;
-/** Limit for imitating them. It is long, because a lock whose shards are missed on a busy machine gets only one server. */
+/** Limit in ms for imitating them. */
 const elsewhereLimitMs = 20_000;
+const turnMs = 2;
+
+/**
+ * Waits for at least `ms`, counted in turns of the event loop. The fake servers run in this thread, so a busy machine
+ * slows the wait down as much as the lock, and cannot change what is seen.
+ */
+async function pause(ms: number): Promise<void> {
+  for (let turn = 0; turn < ms / turnMs; turn += 1) await delay(turnMs);
+}
 
 async function useOnce(lock: ModuleLock, name = key, onAcquired = (): void => {}): Promise<unknown> {
   if ('withLock' in lock) return lock.withLock(name, ttlMs, () => Promise.resolve(onAcquired()));
@@ -43,15 +52,14 @@ async function useOnce(lock: ModuleLock, name = key, onAcquired = (): void => {}
   return held ? lock.release(held) : null;
 }
 
-const briefly = (uses: readonly Promise<unknown>[]) => Promise.race([Promise.allSettled(uses), delay(patienceMs)]);
-
 /** Repeats the acquire, because a client without an offline queue skips the servers that it is still connecting to. */
 async function useUntilSettled(lock: ModuleLock, spread: LockSpread): Promise<void> {
   for (let acquires = 0; acquires < mostAcquires && !spread.isSettled; acquires += 1) {
-    if (acquires > 0) await delay(acquirePauseMs);
+    if (acquires > 0) await pause(acquirePauseMs);
     spread.start();
-    await briefly([useOnce(lock, key, () => void (spread.isAcquiring = false))]);
-    await delay(settleMs);
+    const use = useOnce(lock, key, () => void (spread.isAcquiring = false));
+    await Promise.race([use.catch(() => {}), pause(patienceMs)]);
+    await pause(settleMs);
   }
   spread.isAcquiring = false;
 }
@@ -63,7 +71,9 @@ async function useElsewhere(lock: ModuleLock, spread: LockSpread, reopen: () => 
     Object.defineProperty(process, 'pid', { value: process.pid + 1 });
     uses.push(useOnce(await reopen()));
   }
-  await briefly(uses);
+  // A call that has timed out in its client may still send its command.
+  const patience = pause(patienceMs);
+  await Promise.race([Promise.all(uses).catch(() => patience), patience]);
 }
 
 /** Records which environment variables are read from now on. Returns a function that lists their names. */
@@ -134,6 +144,7 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
   let unseen: string | null = null;
   let isLoaded = false;
   let isFailing = false;
+  let hasSetup = false;
   const variablesRead = listsVariables ? watchVariables() : () => [];
   await new Promise<void>((done) => {
     endSoon = () => void after(settleMs, done);
@@ -155,10 +166,10 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
     });
     const use = async (): Promise<unknown> => {
       const module = await loadLockModule(file!);
-      const cancelLimit = after(
-        offer === undefined ? patienceMs : (mostAcquires + 1) * (patienceMs + acquirePauseMs),
-        done,
-      );
+      hasSetup = (await setupIn(file!)) !== undefined;
+      let isElsewhere = false;
+      const limitMs = offer === undefined ? patienceMs : (mostAcquires + 1) * (patienceMs + acquirePauseMs);
+      void pause(limitMs).then(() => isElsewhere || done());
       // Skip the call if some connections cannot be intercepted, for example those from worker threads.
       if (unseen !== null) return;
       isLoaded = true;
@@ -170,14 +181,14 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
       // Loading the file again can take long, and only a list in a variable lets it choose a server at that time.
       const reopens = env.some(isListVariable) ? lockModuleIn(file!, [], topology) : opens;
       if (!spread.hasOneCopy) return;
-      cancelLimit();
-      after(elsewhereLimitMs, done);
+      isElsewhere = true;
+      void pause(elsewhereLimitMs).then(done);
       await useElsewhere(lock, spread, async () => reopens(servers));
     };
     // Ignore errors of the lock here. The real tests report them later.
     void use()
       .catch(() => void (isFailing = true))
-      .then(() => delay(settleMs))
+      .then(() => pause(settleMs))
       .then(done);
   });
   return {
@@ -189,6 +200,7 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
     variables: variablesRead(),
     namedInScripts: listsVariables && isLoaded ? variablesInScripts(Object.keys(strategy.envValues ?? {})) : null,
     isFailing,
+    hasSetup,
     spread: spread.kind,
   };
 }

@@ -29,6 +29,8 @@ export interface FirstLook {
   readonly namedInScripts: readonly string[] | null;
   /** True if the lock threw an error. After a connection, the fake server can be the cause. */
   readonly isFailing: boolean;
+  /** True if the file exports a function `setup`. */
+  readonly hasSetup: boolean;
   /** Missing if the lock used only one server. Only a request with `offer` checks that. */
   readonly spread?: Spread | undefined;
 }
@@ -53,6 +55,7 @@ const nothingSeen: FirstLook = {
   variables: [],
   namedInScripts: null,
   isFailing: false,
+  hasSetup: false,
 };
 
 /** Cache of results by lock file and server settings, because one command may ask several times. */

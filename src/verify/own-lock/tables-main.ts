@@ -6,22 +6,17 @@ import { alreadyExists } from '../../backends/postgres/sql-rules.js';
 import { serverUrl } from '../../backends/registry.js';
 import { guardStartup } from '../../backends/startup-writes.js';
 import { answerRequests, failRequest } from '../../user-code/child-process.js';
-import { importFile } from '../../user-code/import-file.js';
-import { importPlugin } from '../../user-code/lock-file.js';
+import { setupIn } from '../../user-code/lock-file.js';
 import { errorOf } from '../../user-code/user-code.js';
-import { LockbenchError, type LockServers } from '../../contract/index.js';
+import { LockbenchError } from '../../contract/index.js';
 import { nameServers } from './named-servers.js';
 import type { SetupAnswer, SetupRequest } from './tables.js';
 import { runAs } from '../../user-code/guard/actor.js';
 
-interface WithSetup {
-  setup?(servers: LockServers): unknown;
-}
-
 async function setUp(file: string, urls: readonly string[]): Promise<SetupAnswer> {
-  const owners = [await importPlugin('strategy', file), await importFile(file, false)] as readonly WithSetup[];
+  const setup = await setupIn(file);
   try {
-    await runAs('setup', () => owners.find((owner) => typeof owner.setup === 'function')?.setup!({ urls }));
+    await runAs('setup', () => setup?.({ urls }));
     return { kind: 'ready' };
   } catch (cause) {
     const { text, place } = errorOf(cause);
