@@ -87,7 +87,14 @@ export default () => ({ acquire: async (key) => (await send('PUT', key)) && { ke
   );
   try {
     const testCase = 'ttl=1000,p1@0+1250,p2@rival,p3@rival';
-    const { code, out, err } = await run('simulate', './http.mjs', '--real-time', '--story', testCase);
+    const { code, out, err } = await run(
+      'simulate',
+      './http.mjs',
+      '--real-time',
+      '--allow-other-servers',
+      '--story',
+      testCase,
+    );
     expect([code, out], err).toEqual([5, expect.stringContaining('[late-release]')]);
   } finally {
     server.close();
