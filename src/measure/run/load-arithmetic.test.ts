@@ -176,7 +176,8 @@ describe('the keys', () => {
   it('differ from client to client, and follow the seed', async () => {
     const firstKeys = async (seed: number): Promise<string[]> => {
       const { grants } = await runScripted(
-        { rate: 200, load: 'bursts', think: '400ms', contenders: 2 },
+        // Without a job to wait for, the client that wakes first could take a whole burst.
+        { rate: 200, load: 'bursts', think: '400ms', hold: '5ms', contenders: 2 },
         undefined,
         seed,
       );
