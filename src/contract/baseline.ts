@@ -50,6 +50,8 @@ export interface StoredBaseline {
   readonly counts: readonly CountChange[];
   /** The simulated costs that both runs have, except those in `counts`. Missing if there are none. */
   readonly costs?: readonly CostChange[];
+  /** True if the stored lock waits or retries by itself. Missing otherwise. */
+  readonly waitsByItself?: true;
   /** The times that are at least ten times worse, and not accepted. Missing if there are none. */
   readonly tenfold?: readonly StoredTime[];
   /** The machine-dependent metrics of the stored run. */

@@ -28,6 +28,8 @@ export interface Version {
   readonly coverage: Coverage | null;
   /** False if the search for bugs was inconclusive, for example because parts of the lock could not be tested. */
   readonly isDecided: boolean;
+  /** True if the lock waits or retries by itself. Missing otherwise. */
+  readonly waitsByItself?: true;
 }
 
 /** The bugs and costs of both versions. The result is deterministic if the lock can run in the simulator. */

@@ -222,10 +222,11 @@ export async function comparedVersions(
 }
 
 function versionOf(tested: LockTest, more: readonly LockFinding[]): Version {
-  const { costs, growth, findings, coverage } = tested;
+  const { costs, growth, findings, coverage, waitsByItself } = tested;
   const mistakes = [...new Set([...findings, ...more].filter(({ isMistake }) => isMistake).map(({ name }) => name))];
   const isDecided = mistakes.length > 0 || isSearchDecided(tested);
-  return { costs: costs ?? null, ...(growth && { growth }), mistakes, coverage, isDecided };
+  const facts = { ...(growth && { growth }), ...(waitsByItself && { waitsByItself }) };
+  return { costs: costs ?? null, ...facts, mistakes, coverage, isDecided };
 }
 
 function test(

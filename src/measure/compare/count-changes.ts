@@ -126,6 +126,7 @@ function storedBaseline(
     optionChanges: optionChanges(run, now),
     counts,
     ...(costs.length > 0 && { costs }),
+    ...(run.lockTest?.waitsByItself && { waitsByItself: true }),
     ...(tenfold.length > 0 && { tenfold }),
     times: timesOf(run),
     ...(otherLoad !== undefined && { otherLoad }),

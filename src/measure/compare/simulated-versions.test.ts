@@ -47,6 +47,21 @@ it('has a new bug if only the old version aborts its job', async () => {
   expect(newMistakes.map(({ name }) => name)).toEqual(['no-signal']);
 });
 
+it('records whether the old version waits by itself', async () => {
+  const tested = { strategy, findings: [], untested: [], coverage: null } as unknown as Parameters<
+    typeof comparedVersions
+  >[1];
+  const against = { accepted: [], thresholds: [] } as unknown as AgainstPlan;
+  const { baseline, candidate } = await comparedVersions(
+    { ...tested, waitsByItself: true },
+    tested,
+    null,
+    against,
+    signal,
+  );
+  expect([baseline?.waitsByItself, candidate.waitsByItself]).toEqual([true, undefined]);
+});
+
 it('counts the requests that give up after their first attempt', async () => {
   const costs = await withRunner({ strategy, signal }, (runner) => runner.costs());
   // The one attempt takes one simulated round trip.

@@ -1,18 +1,20 @@
 /** Requests that gave up, and the replay of the user's traffic, from their counts to the report. */
 import { describe, expect, it } from 'vitest';
-import type { StoredBaseline } from '../../contract/baseline.js';
-import { replayCostNames, type Costs } from '../../contract/index.js';
-import { storedComparison } from '../../measure/compare/checks/of-stored-run.js';
+import { replayCostNames, type Costs, type LockTest } from '../../contract/index.js';
+import { withBaseline } from '../../measure/compare/count-changes.js';
 import { recordedReplay, result, run } from '../benchmark/testing.js';
 import { againstPage } from './against-page.js';
 import {
   acceptOf,
+  casesOf,
   changed,
   changesOf,
   compared,
   diagnosticsOf,
+  excessesOf,
   linesLabelled,
   resultsOf,
+  rowsOf,
   version,
 } from './against.testing.js';
 
@@ -34,17 +36,61 @@ describe('requests that gave up', () => {
     expect(compared(patient, impatient, acceptOf(againstPage(document))?.split(' ')[1]).exitCode).toBe(0);
   });
 
-  it('excuse longer waits and more commands of waiters if they are fewer, but no other cost', () => {
-    expect([compared(impatient, patient).exitCode, marksOf(compared(impatient, patient))]).toEqual([
+  it('excuse longer waits if they are fewer, and every format says so', () => {
+    const document = compared(impatient, patient);
+    const page = againstPage(document);
+    expect([document.exitCode, marksOf(document)]).toEqual([
       0,
-      { 'cost.gaveUp': 'better' },
+      { 'cost.gaveUp': 'better', 'cost.wait': 'excused', 'cost.waiterCommands': 'excused' },
     ]);
-    expect(compared(impatient, version({ 'cost.commands': [3] })).exitCode).toBe(4);
+    expect(rowsOf(page).find((row) => row.includes('wait p90'))).toMatch(/excused$/);
+    expect(excessesOf(page)).toContain('Excused, because fewer requests give up.');
+    expect(page.csvTable.rows.find((row) => row.includes('cost.wait'))).toContain('excused');
+    expect(casesOf(document, 'cost').find(({ name }) => name === 'cost.wait')).toMatchObject({
+      outcome: 'passed',
+      message: expect.stringContaining('Excused'),
+    });
   });
 
-  it('are weighed in the same way against a stored run', () => {
-    const baseline = { counts: [], costs: compared(impatient, patient).exact.costs } as unknown as StoredBaseline;
-    expect(storedComparison(result([run('a')]), [baseline], false).exitCode).toBe(0);
+  const before = { 'cost.wait': [10_000], 'cost.handOver': [10_000], 'cost.waiterCommands': [40] };
+  const tryLock = version({ ...before, 'cost.gaveUp': [0.5] });
+  const retrying = { ...tryLock, waitsByItself: true } as const;
+
+  it.each([
+    ['a longer wait', 'cost.wait', 90_000, 'excused', 'excused'],
+    ['a slower handoff', 'cost.handOver', 90_000, 'excused', 'worse'],
+    ['more overtaking', 'cost.overtaking', 0.5, 'excused', 'worse'],
+    ['retries at an ordinary delay', 'cost.waiterCommands', 120, 'excused', 'worse'],
+    ['a busy loop', 'cost.waiterCommands', 121, 'worse', 'worse'],
+    ['another uncontended command', 'cost.commands', 1, 'worse', 'worse'],
+  ])('judge %s by whether main waits by itself', (_, name, value, ...marks) => {
+    const now = version({ ...before, [name]: [value] });
+    expect([tryLock, retrying].map((main) => marksOf(compared(main, now))[name])).toEqual(marks);
+  });
+
+  it('excuse more commands in total, but no lock that stays free while clients wait', () => {
+    const names = ['growth.waiters.commands', 'growth.localWaiters.commands', 'growth.waiters.idle'] as const;
+    const figures = names.map((name) => ({ name, small: 2, large: 1e6, grows: true }));
+    const rows = changesOf(compared(retrying, version(before, { figures })), 'growth');
+    expect(Object.fromEntries(rows.map(({ name, mark }) => [name, mark]))).toEqual({
+      'growth.waiters.commands': 'excused',
+      'growth.localWaiters.commands': 'excused',
+      'growth.waiters.idle': 'worse',
+    });
+  });
+
+  it.each([
+    [{}, 0],
+    [{ waitsByItself: true }, 4],
+  ])('are weighed in the same way against a stored run: %o', (facts, exitCode) => {
+    const runWith = ({ costs }: typeof tryLock, more = {}) => ({
+      ...run('a'),
+      lockTest: { findings: [], untested: [], costs, ...more } as unknown as LockTest,
+    });
+    const stored = runWith(tryLock, facts);
+    const now = result([runWith(version({ ...before, 'cost.handOver': [90_000] }))]);
+    const given = { path: 'old', result: result([stored]), run: stored, accepted: [], inconclusiveFails: false };
+    expect(withBaseline(now, given).exitCode).toBe(exitCode);
   });
 });
 
@@ -64,7 +110,12 @@ describe('a replay', () => {
     ['a smaller rise', replayed(0.029, [25, 26, 27]), 0, {}],
     ['a rise in one seed', replayed(0.02, [20, 21, 60]), 0, { 'replay.wait.mean': 'inconclusive' }],
     ['another point of failures with shorter waits', replayed(0.031, [2, 2, 2]), 4, { 'replay.failed': 'worse' }],
-    ['fewer failures with longer waits', replayed(0, [90, 90, 90]), 0, { 'replay.failed': 'better' }],
+    [
+      'fewer failures with longer waits',
+      replayed(0, [90, 90, 90]),
+      0,
+      { 'replay.failed': 'better', 'replay.wait.mean': 'excused' },
+    ],
     ['a tenfold p99 and number of commands', replayed(0.02, [20, 21, 22], 1000), 0, {}],
   ])('judges %s', (_, now, exitCode, marks) => {
     expect([compared(main, now).exitCode, marksOf(compared(main, now))]).toEqual([exitCode, marks]);

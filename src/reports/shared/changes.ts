@@ -7,6 +7,7 @@ import { acceptedLimit } from '../../rules/limits.js';
 import type { Cell, Column, Table } from './page.js';
 
 export const notCounted = 'not counted';
+export const excusedText = 'Excused, because fewer requests give up';
 
 const marks: Readonly<Record<State, Cell>> = {
   worse: { text: '✗ regressed', level: 'violation' },
@@ -15,6 +16,7 @@ const marks: Readonly<Record<State, Cell>> = {
   warning: { text: 'worse', level: 'warning' },
   accepted: { text: 'accepted' },
   repair: { text: 'allowed' },
+  excused: { text: 'excused' },
   better: { text: '✓ improved', isGood: true },
   fixed: { text: '✓ gone', isGood: true },
   inconclusive: { text: 'inconclusive', level: 'warning' },
@@ -73,6 +75,7 @@ function resultOf(rows: readonly ChangeRow[]): Cell {
 
 function remarkOf({ mark, excess, unconfirmed, accept }: ChangeRow): string {
   if (mark === 'inconclusive' && unconfirmed !== undefined) return `${unconfirmed}.`;
+  if (mark === 'excused') return `${excusedText}.`;
   if (mark !== 'worse') return '';
   const parts = [
     ...(excess === undefined ? [] : [`${excess}.`]),

@@ -3,6 +3,7 @@ import type { GateAnswer } from '../../contract/gate-answer.js';
 import { growthKinds } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
 import { isCompared, type Check, type Comparison, type Decided } from '../../measure/compare/checks/checks.js';
+import { excusedText } from './changes.js';
 import type { Block, Page, JunitCase } from './page.js';
 import { skippedLines, statusLines, statusOf, type Status, type StatusParts } from './status.js';
 import type { StatusVerdict } from './verdict.js';
@@ -87,7 +88,8 @@ export function caseOf(
   const ifPassing = isCompared(check) && check.state !== 'existing' ? 'passed' : 'skipped';
   const ifFailing = check.exitCode === exitCodes.invalid ? 'error' : 'failure';
   const outcome = check.exitCode === exitCodes.ok ? ifPassing : ifFailing;
-  return { name: check.id, group, outcome, message, ...(place && { place }) };
+  const text = check.state === 'excused' ? `${message}. ${excusedText}` : message;
+  return { name: check.id, group, outcome, message: text, ...(place && { place }) };
 }
 
 /** Returns the text of a comparison without its table, for CI servers. */

@@ -5,6 +5,7 @@ import { exitCodes, type LockFinding, type ThresholdResult } from '../../../cont
 /**
  * - `worse`, `newBug` and `notMet` fail the comparison.
  * - `warning`, `accepted` and `repair` are worse too, but pass. `repair` is the price of fixing a bug.
+ * - `excused` is higher only because fewer requests give up, and is not worse.
  * - `existing` and `fixed` are bugs of the old version.
  * - `inconclusive` should have had a result, and `unknown` was not compared.
  */
@@ -15,6 +16,7 @@ export type State =
   | 'warning'
   | 'accepted'
   | 'repair'
+  | 'excused'
   | 'better'
   | 'same'
   | 'existing'

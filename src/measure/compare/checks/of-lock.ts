@@ -123,7 +123,7 @@ function twoHoldersChecks(part: RealTimePart, { oldMistakes }: ExactPart): reado
 function checksOf(evaluated: Evaluated): readonly LockCheck[] {
   const { exact, realTime, isIdentical } = evaluated;
   const costs = exact.costs.map(costCheck);
-  return withWaitingWeighed([
+  const checks: readonly LockCheck[] = [
     { kind: 'search', id: searchId, state: isIdentical ? 'unknown' : sameIf(exact.candidate.isDecided) },
     ...(exact.baselineFailure ? [{ kind: 'baseline', id: 'baseline', state: 'inconclusive' } as const] : []),
     ...bugChecks('newBug', exact.newMistakes),
@@ -134,7 +134,8 @@ function checksOf(evaluated: Evaluated): readonly LockCheck[] {
     ...thresholdChecks(exact.thresholds),
     ...realTime.flatMap((part) => timedChecks(part, evaluated)),
     ...realTime.flatMap((part) => twoHoldersChecks(part, exact)),
-  ]);
+  ];
+  return withWaitingWeighed(checks, { waitsByItself: exact.baseline?.waitsByItself, costs: exact.costs });
 }
 
 function costParts(checks: readonly LockCheck[], { baseline, candidate, newGrowths }: ExactPart): readonly Part[] {

@@ -90,7 +90,7 @@ export function storedComparison(
   const run = runState(result);
   const checks: readonly StoredCheck[] = [
     { kind: 'run', id: 'run', state: run },
-    ...baselines.map(checksOf).flatMap(withWaitingWeighed),
+    ...baselines.flatMap((baseline) => withWaitingWeighed(checksOf(baseline), baseline)),
   ];
   const rules: readonly Rule<StoredCheck>[] = [
     newBugRule,
