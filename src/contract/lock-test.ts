@@ -134,6 +134,17 @@ export interface Coverage {
   readonly isRenewalUnseen?: true;
 }
 
+/** How a lock protects a long job, in fixed test cases. */
+export interface Protection {
+  readonly leaseMs: number;
+  /** Time for which the job kept its lock without any fault. */
+  readonly keptMs: number;
+  /** True if the job lost its lock then. Otherwise, `keptMs` is a lower bound. */
+  readonly isLost: boolean;
+  /** Whether a job was stopped after another client had taken its lock. Null if the test case showed neither. */
+  readonly isTold: boolean | null;
+}
+
 export interface LockTest {
   /** TTL of the tested locks in ms. */
   readonly ttlMs: number;
@@ -164,6 +175,8 @@ export interface LockTest {
   readonly renews: boolean;
   /** True if the lock aborted a job in a test case, through its `AbortSignal`. Missing otherwise. */
   readonly abortsJobs?: true;
+  /** Only a comparison probes this, and on the wall clock only for a short lease. */
+  readonly protection?: Protection;
   /** True if the lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
   readonly endsWithConnection?: true;
   /** True if the lock was seen to wait or retry while another client held its key. Missing otherwise. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { LockFinding, LockTest } from '../../contract/index.js';
+import type { LockFinding, LockTest, Protection } from '../../contract/index.js';
 import { lostProtection } from './lost-protection.js';
 
 const warning = (name: LockFinding['name']): LockFinding => ({ name, isMistake: false });
@@ -9,6 +9,11 @@ const renewing = { ...plain, findings: [], renews: true };
 const extending = { ...renewing, renews: false };
 const session = { ...extending, endsWithConnection: true } as const;
 const aborts = { abortsJobs: true } as const;
+const keeps = (keptMs: number, more: Partial<Protection> = {}) => ({
+  ...renewing,
+  protection: { leaseMs: 1000, keptMs, isLost: keptMs < 300_000, isTold: null, ...more },
+});
+const told = (isTold: boolean | null) => keeps(300_000, { isTold });
 type Tested = Parameters<typeof lostProtection>[0];
 
 it.each<[string, Tested, Tested, string[]]>([
@@ -34,6 +39,22 @@ it.each<[string, Tested, Tested, string[]]>([
   ],
   ['a lease in place of a session', session, plain, []],
   ['a session in place of a lease', { ...renewing, ...aborts }, session, []],
+  ['a single renewal', keeps(300_000), keeps(1250), ['no-renewal']],
+  ['a lower limit', keeps(4000), keeps(3400), ['no-renewal']],
+  ['a new limit below five leases', keeps(300_000), keeps(4900), ['no-renewal']],
+  ['a new limit of five leases', keeps(300_000), keeps(5000), []],
+  ['a higher limit', keeps(2000), keeps(4000), []],
+  ['another renewal interval with the same limit', keeps(4000), keeps(3600), []],
+  ['a longer lease with the same longest hold', keeps(4000), keeps(4000, { leaseMs: 3000 }), []],
+  ['a shorter lease with as many renewals', keeps(9000, { leaseMs: 3000 }), keeps(3000), []],
+  ['a longer lease that is renewed once', keeps(300_000), keeps(12_500, { leaseMs: 10_000 }), ['no-renewal']],
+  ['a probe that was cut short', keeps(300_000), keeps(2000, { isLost: false }), []],
+  ['a random lease without renewal', { ...keeps(2000), ...plain }, { ...keeps(1000), ...plain }, []],
+  ['a job that is no longer told', told(true), told(false), ['no-signal']],
+  ['a job that is told now', told(false), told(true), []],
+  ['an old probe without a result', told(null), told(false), []],
+  ['a new probe without a result', told(true), told(null), []],
+  ['a session that tells no job, in place of a lease', told(true), { ...told(false), ...session }, []],
 ])('judges %s', (_, before, now, names) => {
   const bugs = lostProtection(before, now, [], []);
   expect(bugs.map(({ name, isMistake, accept }) => [name, isMistake, accept])).toEqual(
@@ -46,6 +67,15 @@ it('makes a new warning about a missing abort a bug only if the old version abor
   const both = { ...renewing, ...aborts };
   expect(lostProtection(both, both, [found, warning('stuck')], [])).toMatchObject([{ ...found, isMistake: true }]);
   expect(lostProtection(plain, renewing, [found], [])).toEqual([]);
+});
+
+it.each([
+  [keeps(300_000), 'at least 5m'],
+  [keeps(4012), '4s'],
+])('says for how long each version kept the lock', (before, oldTime) => {
+  expect(lostProtection(before, keeps(1212), [], [])[0].text).toBe(
+    `a long job loses its lock after 1.2s, and the old version kept it for ${oldTime}`,
+  );
 });
 
 it('leaves out what --accept names', () => {

@@ -1,7 +1,11 @@
 /** Finds the protection that only the old version of a lock has. Its loss is a new bug, although a lock may lack it. */
-import type { LockFinding, LockTest } from '../../contract/index.js';
+import { formatSettingMs } from '../../base/units.js';
+import type { LockFinding, LockTest, Protection } from '../../contract/index.js';
 
-type Tested = Pick<LockTest, 'findings' | 'coverage' | 'renews' | 'abortsJobs' | 'endsWithConnection'>;
+type Tested = Pick<LockTest, 'findings' | 'coverage' | 'renews' | 'abortsJobs' | 'protection' | 'endsWithConnection'>;
+
+/** A job that keeps its lock for this many leases is protected, whatever the old version did. */
+const enoughLeases = 5;
 
 const lacksRenewal = ({ findings }: Tested): boolean => findings.some(({ name }) => name === 'no-renewal');
 
@@ -14,6 +18,22 @@ function hasRenewal(test: Tested): boolean {
 function showsNoAbort(before: Tested, now: Tested): boolean {
   if (now.abortsJobs || now.endsWithConnection) return false;
   return [before, now].every(({ coverage }) => coverage?.time === 'virtual') || [before, now].every(lacksRenewal);
+}
+
+/**
+ * Returns whether a job loses its lock earlier, both in time and in leases, because another lease changes only one of
+ * them. Another renewal interval can move the loss by half a lease.
+ */
+function losesLockEarlier(before: Protection, now: Protection): boolean {
+  const leases = now.keptMs / now.leaseMs;
+  if (!now.isLost || leases >= enoughLeases) return false;
+  return leases + 0.5 < before.keptMs / before.leaseMs && now.keptMs + 0.5 * now.leaseMs < before.keptMs;
+}
+
+/** A session is lost in another way than a lease, so their probes are not compared. */
+function stopsTelling(before: Tested, now: Tested): boolean {
+  const isSameProbe = before.endsWithConnection === now.endsWithConnection;
+  return isSameProbe && before.protection?.isTold === true && now.protection?.isTold === false;
 }
 
 function asBug(finding: LockFinding, summary: string): LockFinding {
@@ -29,13 +49,18 @@ export function lostProtection(
   accepted: readonly string[],
 ): readonly LockFinding[] {
   const lost: LockFinding[] = [];
+  const [old, current] = [before.protection, now.protection];
   if (hasRenewal(before) && lacksRenewal(now)) {
     const summary =
       'the old version renewed its lease, and this one does not, so a job that outlasts the TTL loses its lock';
     lost.push(asBug({ name: 'no-renewal', isMistake: false }, summary));
+  } else if (hasRenewal(before) && old && current && losesLockEarlier(old, current)) {
+    const [oldTime, time] = [old, current].map(({ keptMs }) => formatSettingMs(Number(keptMs.toPrecision(2))));
+    const summary = `a long job loses its lock after ${time}, and the old version kept it for ${old.isLost ? '' : 'at least '}${oldTime}`;
+    lost.push(asBug({ name: 'no-renewal', isMistake: false }, summary));
   }
   const unsignalled = warnings.find(({ name }) => name === 'no-signal');
-  if (before.abortsJobs && (unsignalled !== undefined || showsNoAbort(before, now))) {
+  if (stopsTelling(before, now) || (before.abortsJobs && (unsignalled !== undefined || showsNoAbort(before, now)))) {
     const summary = 'the old version aborted a job that had lost its lock, and this one lets it run on';
     lost.push(asBug(unsignalled ?? { name: 'no-signal', isMistake: false }, summary));
   }

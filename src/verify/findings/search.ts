@@ -8,6 +8,7 @@ import {
   LockbenchError,
   type Coverage,
   type LockFinding,
+  type Protection,
   type TestCaseTrace,
   type Trouble,
 } from '../../contract/index.js';
@@ -22,6 +23,7 @@ import {
 } from '../test-cases/enumerate.js';
 import { hasBlockingBug, type Outcome } from '../test-cases/outcome.js';
 import { baseCasesFor, randomTestCase, type BaseCase } from '../test-cases/base-cases.js';
+import { probeProtection } from '../test-cases/protection.js';
 import type { SearchPhase, SearchProgress } from './search-progress.js';
 import type { TestCaseFault, TestCase } from '../test-cases/test-case.js';
 
@@ -63,6 +65,7 @@ export interface SearchResult {
   readonly refusedWrites: number;
   readonly refusal: TestCaseTrace | null;
   readonly abortsJobs?: true;
+  readonly protection?: Protection;
   /** The single test case that was asked for. */
   readonly played?: TestCaseTrace;
 }
@@ -116,6 +119,7 @@ export class Search {
   #workShare = 0.85;
   #refusal: TestCaseTrace | null = null;
   #single: TestCaseTrace | null = null;
+  #protection: Protection | null = null;
 
   constructor(
     private readonly runner: Runner,
@@ -179,6 +183,13 @@ export class Search {
   async run(): Promise<void> {
     await this.#search();
     await this.#findings.proveFixes(this.#allBaseCases.map(({ testCase }) => testCase));
+    if (this.options.isCompared !== true) return;
+    this.#protection = await probeProtection(this.runner.facts, this.runner.time, async (testCase) => {
+      if (!this.runner.canRun(testCase)) return undefined;
+      const [outcome] = await this.runner.runTestCases([testCase], { isImpatient: true });
+      this.#counts.aborts += Number(outcome.hasAborted === true);
+      return outcome;
+    });
   }
 
   async #search(): Promise<void> {
@@ -264,6 +275,7 @@ export class Search {
       refusedWrites,
       refusal: this.#refusal,
       ...(this.#counts.aborts > 0 && { abortsJobs: true }),
+      ...(this.#protection && { protection: this.#protection }),
       ...(this.#single && { played: this.#single }),
     };
   }

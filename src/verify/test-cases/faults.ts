@@ -295,6 +295,13 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
 /** Helper faults that base cases use for their setup. The search never adds these faults by itself. */
 const baseCaseFaults: Readonly<Record<string, FaultKind>> = {
   'slow-answer': { ...usualFaults['late-answer']!, rival: 'never' },
+  'lose-lock': {
+    trouble: 'flushall',
+    at: ['job'],
+    needs: 'servers',
+    begin: ({ stage, everyServer }) => everyServer.forEach((server) => stage.servers!.loseData(server, Infinity)),
+    text: () => 'all servers lose their data',
+  },
   'bare-majority': {
     trouble: 'partition',
     at: ['start'],

@@ -5,6 +5,7 @@ import type { KeyLife } from './faults.js';
 import { copiesOf, freeMsOf, majorityOf, roleOf, statesOn, type TestCaseHistory, type Job } from './history.js';
 import { evaluate, type StrictRules } from './evaluate.js';
 import { jobAfterLongWait } from './long-wait.js';
+import { firstHoldOf, type Hold } from './protection.js';
 import type { TestCase } from './test-case.js';
 import type { Violation } from './violation.js';
 
@@ -39,6 +40,7 @@ export interface Outcome {
   readonly refusedWrites: number;
   /** True if the lock aborted a job. */
   readonly hasAborted?: boolean;
+  readonly firstHold?: Hold | undefined;
   /** False if the run ended before all planned faults were injected. */
   readonly hasAllFaults: boolean;
   readonly isUndecided: boolean;
@@ -89,6 +91,7 @@ export function outcomeOf(testCase: TestCase, history: TestCaseHistory, strict: 
     steps: stepsOf(history),
     refusedWrites: refusals.length,
     hasAborted: history.jobs.some(({ isAborted }) => isAborted),
+    firstHold: firstHoldOf(history),
     hasAllFaults: history.faults.length === testCase.faults.length,
     isUndecided: violations.length === 0 && hasNoResult(history),
     work,

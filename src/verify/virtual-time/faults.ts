@@ -13,6 +13,7 @@ const similar: Readonly<Record<string, readonly string[]>> = {
   delay: ['late-command', 'late-answer'],
   'busy-script': ['error', 'errors-for-good'],
   'slow-answer': ['late-answer'],
+  'lose-lock': ['flushall'],
   'bare-majority': ['partition'],
 };
 
