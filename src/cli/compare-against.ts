@@ -24,6 +24,7 @@ import { Revisions } from '../measure/compare/revision.js';
 import { parsedOption, textOption, type Args } from './args.js';
 import { chooseComparison, trafficOptions } from './compare-options.js';
 import { givenOptions } from './make-plan.js';
+import { planLoad } from './simulate-options.js';
 import type { PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import { isCallsFile } from '../user-code/calls-file.js';
@@ -107,6 +108,7 @@ export const prepareAgainst: PrepareCommand = async (args, onPhase) => {
         signal: interruption.signal,
         interruptedExitCode: () => interruption.exitCode(),
         changedLines: (named) => changedLines(checkout, [...named, ...files.map((file) => relative('', file))]),
+        planLoad,
         explain: (error) => errorInCopy(checkout, error),
       });
       progress.end();

@@ -18,6 +18,7 @@ import type { Observer } from '../base/observer.js';
 import { runOptions } from '../plan/options.js';
 import { type Args, textOption } from './args.js';
 import { chooseComparison, trafficOptions, type Comparison } from './compare-options.js';
+import { planLoad } from './simulate-options.js';
 import type { Interruption, PrepareCommand } from './step.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import { isStoredRun, prepareStored } from './compare-stored.js';
@@ -90,7 +91,7 @@ function experiment(
     out,
     calibrations: [out, String(runOptions['out'].default)],
     inconclusiveFails,
-    checksBugs: kind === 'compare',
+    bugSearchLoad: kind === 'compare' ? planLoad : undefined,
     observer,
     signal: interruption.signal,
     external,

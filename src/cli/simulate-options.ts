@@ -1,6 +1,8 @@
 /** Validates the options of `lockbench simulate` and of the API function `simulate()`. */
 import { LockbenchError, type Simulation, type StrategyPlan } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
+import { freshSeed } from '../base/random.js';
+import type { PlanLoad } from '../measure/run/contention.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { lockWords } from '../verify/virtual-time/refusal.js';
 import { catalogueFor } from '../plan/catalogue.js';
@@ -21,8 +23,15 @@ export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onPhase'> & { r
 
 export async function runSimulation(request: SimulationPlan & SimulationRequest): Promise<Simulation> {
   if (request.isRealTime !== true) return (await simulate(request)).simulation;
-  return (await import('../verify/own-lock/real-simulation.js')).simulateInRealTime(request, defaultValues);
+  const [{ simulateInRealTime }, { contentionTest, withContention }] = await Promise.all([
+    import('../verify/own-lock/real-simulation.js'),
+    import('../measure/run/contention.js'),
+  ]);
+  const contend = contentionTest(planLoad, defaultValues, request.signal, request.onPhase);
+  return withContention(await simulateInRealTime(request, defaultValues), request, contend);
 }
+
+export const planLoad: PlanLoad = async (options) => resolvePlan(options, await catalogueFor(options), freshSeed());
 
 /**
  * Validates the options of a simulation, and returns its settings.

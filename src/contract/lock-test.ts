@@ -106,8 +106,10 @@ export interface LockFinding {
   readonly servers?: readonly string[];
   /** The test case that reproduces the problem. Missing if normal use of the lock already shows the problem. */
   readonly story?: Pick<TestCaseTrace, 'number' | 'trouble' | 'mistake' | 'cause'> & Partial<TestCaseTrace>;
-  /** Arguments for `lockbench simulate` that select this lock and its servers. Only set together with `story`. */
+  /** Arguments for `lockbench simulate` that select this lock and its servers. Only set with `story` or `loadWords`. */
   readonly lockWords?: readonly string[];
+  /** The options of the benchmark that shows the problem. Missing unless only real contention showed it. */
+  readonly loadWords?: readonly string[];
   /** The reason why the lock cannot run with a simulated clock. Only set if `name` is `no-stories`. */
   readonly reason?: string;
 }
@@ -132,6 +134,8 @@ export interface Coverage {
   readonly undecided: number;
   /** True if no job was long enough to see a renewal, because the lease is too long for the wall clock. */
   readonly isRenewalUnseen?: true;
+  /** Number of acquires that were checked under real contention. 0 if that was inconclusive, and missing if it did not run. */
+  readonly contendedAcquires?: number;
 }
 
 /** How a lock protects a long job, in fixed test cases. */

@@ -107,6 +107,7 @@ export const realTimeLocks: readonly (readonly [
   ['postgres/failed-unlock-stays-in-pool-repaired.mjs', null, '--env', 'DATABASE_URL'],
   ['postgres/select-then-update.mjs', 'overlap', '--env', 'DATABASE_URL'],
   ['postgres/select-then-update-repaired.mjs', null, '--env', 'DATABASE_URL'],
+  ['postgres/subquery.mjs', 'overlap', '--env', 'DATABASE_URL'],
   ['postgres/advisory.mjs', null],
   ['postgres/row-nowait.mjs', null, '--env', 'DATABASE_URL'],
   ['postgres/outside-transaction-repaired.mjs', null, '--env', 'PG_URL'],

@@ -47,8 +47,10 @@ async function expectFinding(
 ): Promise<void> {
   skip(lock.startsWith('postgres') && !runsPostgres, 'PostgreSQL is missing');
   skip(/^exec:(php|sh)/.test(lock) && !runsPhp, 'PHP or its Redis extension is missing');
-  const testCase = testCases[lock.split(/[ /]/).at(-1)!]!;
-  const words = [lock.startsWith('exec:') ? lock : `./${lock}`, ...options, '--real-time', '--story', testCase];
+  const testCase = testCases[lock.split(/[ /]/).at(-1)!];
+  // Only real contention finds the bug of a lock without a test case.
+  const search = testCase === undefined ? ['--stories', '1'] : ['--story', testCase];
+  const words = [lock.startsWith('exec:') ? lock : `./${lock}`, ...options, '--real-time', ...search];
   const { code, out, err } = await bench(['simulate', ...words, '--format', 'json'], { room }).ended;
   const { findings = [] } = JSON.parse(out || '{}') as Partial<Simulation>;
   const bugs = findings.filter(({ isMistake }) => isMistake).map(({ name }) => name);

@@ -18,6 +18,8 @@ import {
 } from '../../contract/index.js';
 import { testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { countAtRealServer } from './real-costs/real-costs.js';
+import { contentionTest, type PlanLoad, type SearchedLock as Tested } from '../run/contention.js';
+import { exactWithRaces, withTimedRaces } from './races.js';
 import { RunStore } from '../record/run-folder.js';
 import { withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import {
@@ -74,7 +76,12 @@ export interface AgainstOptions {
 const leastChange = 0.25;
 
 interface LockOptions extends AgainstOptions {
+  readonly planLoad: PlanLoad;
   changedLines(files: readonly string[]): Promise<NonNullable<AgainstDocument['changedLines']>>;
+}
+
+interface Searched extends Pick<AgainstDocument, 'exact' | 'whyNoBaseline'> {
+  readonly before?: Tested | null;
 }
 
 export async function compareAgainst(plan: AgainstPlan, options: LockOptions): Promise<AgainstDocument> {
@@ -84,7 +91,11 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
   if (!isIdentical) await requireSimulation(plan.candidate, plan.servers);
   const isInContainer = !isIdentical && (await hostKindOf(backend, plan.servers.servers)) === 'container';
   const startedAt = wallClock();
-  const { exact, whyNoBaseline } = await withHeartbeat(observer, (beating) =>
+  const {
+    exact,
+    whyNoBaseline,
+    before = null,
+  } = await withHeartbeat<Searched>(observer, (beating) =>
     (isIdentical ? identicalPart : exactPart)(plan, { ...options, observer: beating }),
   );
   const store = RunStore.named(options.out, `against-${plan.candidate.name}`, startedAt, (text) => observer.note(text));
@@ -103,6 +114,8 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
   for (const part of isOpen ? parts : [])
     if (!signal.aborted && !lockComparison(evaluated).checks.some(({ state }) => state === 'worse'))
       realTime.push(await realTimePart(part, limits, { ...options, out: store.where }));
+  const contend = contentionTest(options.planLoad, plan.servers, signal, (text) => observer.phase(text));
+  evaluated.exact = await withTimedRaces(exact, realTime, before, contend);
   const { answer, exitCode } = lockComparison({ ...evaluated, partial: signal.aborted });
   const document: AgainstDocument = {
     answer,
@@ -141,10 +154,7 @@ async function probedPart(plan: AgainstPlan, exact: ExactPart, { observer, signa
   return runProbes({ versions: [baseline, candidate], servers, exact, accepted, comparesTime, signal, onPhase });
 }
 
-async function exactPart(
-  plan: AgainstPlan,
-  options: AgainstOptions,
-): Promise<Pick<AgainstDocument, 'exact' | 'whyNoBaseline'>> {
+async function exactPart(plan: AgainstPlan, options: LockOptions): Promise<Searched> {
   const { baseline, candidate, revision } = plan;
   const { observer, signal } = options;
   observer.phase(
@@ -168,14 +178,14 @@ async function exactPart(
     ...(tested && baseline ? [{ ...tested, strategy: baseline }] : []),
   ];
   const [now, before = null] = await withAllCosts(locks, plan, options);
-  const exact = await comparedVersions(before, now, mixing.value, plan, signal);
-  return {
-    whyNoBaseline: failure?.message ?? plan.whyNoBaseline,
-    exact: { ...exact, ...(failure && { baselineFailure: { hint: failure.hint } }) },
+  const compared = await comparedVersions(before, now, mixing.value, plan, signal);
+  const contend = contentionTest(options.planLoad, plan.servers, signal, (text) => observer.phase(text));
+  const exact = {
+    ...(await exactWithRaces(compared, before, now, contend)),
+    ...(failure && { baselineFailure: { hint: failure.hint } }),
   };
+  return { whyNoBaseline: failure?.message ?? plan.whyNoBaseline, exact, before };
 }
-
-type Tested = LockTest & { readonly strategy: StrategyPlan };
 
 /** Adds the costs at a real server unless all versions were simulated, and those of the replay. */
 async function withAllCosts(locks: readonly Tested[], plan: AgainstPlan, options: AgainstOptions): Promise<Tested[]> {

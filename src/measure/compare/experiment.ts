@@ -17,6 +17,7 @@ import { twoLocksComparison } from './checks/of-two-locks.js';
 import { compareSchemaVersion, type CompareDocument } from './document.js';
 import { checkBugs, hasBugCheck, requireSimulation, searchOnOwnServers } from './new-bugs.js';
 import { withHeartbeat } from '../../base/heartbeat.js';
+import { contentionTest, type PlanLoad } from '../run/contention.js';
 import { sides, type ComparePlan } from './plan.js';
 import { describeServers } from '../../backends/describe-servers.js';
 
@@ -34,8 +35,8 @@ export interface ExperimentOptions extends RunOptions {
   /** The number of comparisons between which `--budget` was divided. Default: 1 */
   readonly budgetShares?: number;
   readonly inconclusiveFails: boolean;
-  /** True to search the candidate for bugs after the measurement. Default: false */
-  readonly checksBugs?: boolean;
+  /** If set, the candidate is searched for bugs after the measurement. Plans the real contention of that search. */
+  readonly bugSearchLoad?: PlanLoad | undefined;
 }
 
 /**
@@ -89,9 +90,17 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
     disturbances,
   });
   const candidateViolations = conclusion.exact.candidate.violations;
-  const searches = options.checksBugs === true && !signal.aborted && candidateViolations === 0;
+  const { bugSearchLoad } = options;
+  const searches = bugSearchLoad !== undefined && !signal.aborted && candidateViolations === 0;
   const bugs = searches
-    ? await withHeartbeat(observer, (beating) => checkBugs(plan, searchOnOwnServers(plan, beating, signal), signal))
+    ? await withHeartbeat(observer, (beating) =>
+        checkBugs(
+          plan,
+          searchOnOwnServers(plan, beating, signal),
+          signal,
+          contentionTest(bugSearchLoad, plan, signal, beating.phase),
+        ),
+      )
     : null;
   const interrupted = signal.aborted;
   const found = { ...conclusion, ...(bugs && { bugs }) };
@@ -144,7 +153,7 @@ async function onServers(
   warn: (text: string) => void,
 ): Promise<Ended> {
   const isExternal = (options.external ?? plan.external)[plan.candidate.backend] !== undefined;
-  if (options.checksBugs === true && hasBugCheck(plan) && !isExternal) await requireSimulation(plan.candidate, plan);
+  if (options.bugSearchLoad !== undefined && hasBugCheck(plan) && !isExternal) await requireSimulation(plan.candidate, plan);
   const { servers: kind, image, persistence } = plan;
   await using hosts = new ServerHosts({
     kind,

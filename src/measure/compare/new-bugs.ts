@@ -12,6 +12,8 @@ import {
 import { suitsSimulatedClock, testCasesPerTest, testLock, withOwnServers } from '../../verify/own-lock/lock-test.js';
 import { oldBugsOf, oldWarningsOf, withoutVariants } from '../../verify/virtual-time/old-bugs.js';
 import { canSimulate, simulate } from '../../verify/virtual-time/simulate.js';
+import type { Contend, SearchedLock } from '../run/contention.js';
+import { withRaces } from './races.js';
 import type { BugCheck } from './document.js';
 import type { ComparePlan } from './plan.js';
 import { faultKinds } from '../../verify/test-cases/faults.js';
@@ -126,6 +128,7 @@ export async function checkBugs(
   { baseline, candidate }: Sides,
   search: BugSearch,
   signal: AbortSignal,
+  contend: Contend,
 ): Promise<BugCheck | null> {
   if (!hasBugCheck({ baseline, candidate })) return null;
   const undecided = (whyUndecided: string): BugCheck => ({ newMistakes: [], oldMistakes: [], whyUndecided });
@@ -133,17 +136,26 @@ export async function checkBugs(
   if (typeof now === 'string') return undecided(now);
   if (!isSearchDecided(now)) return undecided('parts of the candidate could not be tested');
   const bugs = bugsIn(now);
-  const before = bugs.length > 0 && isSearchable(baseline) ? await search(baseline) : null;
+  const searchBaseline = async (): Promise<SearchedLock | null> => {
+    const test = isSearchable(baseline) ? await search(baseline) : null;
+    return test === null || typeof test === 'string' ? null : { ...test, strategy: baseline };
+  };
+  const before = bugs.length > 0 ? await searchBaseline() : null;
   let old: readonly LockFinding[] = [];
   try {
-    if (before !== null && typeof before !== 'string')
-      old = await sharedBugs({ ...before, strategy: baseline }, { ...now, strategy: candidate }, signal);
+    if (before !== null) old = await sharedBugs(before, { ...now, strategy: candidate }, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
   }
-  return {
+  const found = {
     newMistakes: withoutVariants(bugs.filter((one) => !old.includes(one))),
     oldMistakes: withoutVariants(old),
-    whyUndecided: null,
   };
+  const [all] = await withRaces(
+    found,
+    { ...now, strategy: candidate },
+    async () => before ?? searchBaseline(),
+    contend,
+  );
+  return all;
 }

@@ -15,7 +15,16 @@ export function clockText(time: Coverage['time']): string {
   return time === 'virtual' ? 'on a simulated clock' : 'on the wall clock';
 }
 
-function testedText({ steps, faults, singles, pairs, randomStories, played, time }: Coverage): string {
+function testedText({
+  steps,
+  faults,
+  singles,
+  pairs,
+  randomStories,
+  played,
+  time,
+  contendedAcquires,
+}: Coverage): string {
   if (singles[1] === 0 && steps > 0) return `${clockText(time)}: only the base cases`;
   const names = Object.keys(played).filter((name) => name in faultKinds);
   const types = faults === 1 && names.length === 1 ? `only the fault ${names[0]}` : countOf(faults, 'fault type');
@@ -32,6 +41,7 @@ function testedText({ steps, faults, singles, pairs, randomStories, played, time
         : `${countOf(pairs[0], 'random combination')} of two faults`,
     );
   if (randomStories > 0) parts.push(countOf(randomStories, 'random test case'));
+  if (contendedAcquires) parts.push(`${countOf(contendedAcquires, 'acquire')} under real contention`);
   return `${clockText(time)}: ${inWords(parts)}`;
 }
 
@@ -39,7 +49,7 @@ function namedOrCounted(names: readonly string[], noun: string): readonly string
   return names.length > mostNames ? [countOf(names.length, noun)] : names;
 }
 
-function untestedTexts({ leftOut, pairs, isRenewalUnseen }: Coverage): readonly string[] {
+function untestedTexts({ leftOut, pairs, isRenewalUnseen, contendedAcquires }: Coverage): readonly string[] {
   // Only faults are shown by their identifiers, because no option takes the name of a base case.
   const faults = leftOut.filter((name) => name in faultKinds);
   const baseCases = leftOut.filter((name) => !(name in faultKinds || name in topologies));
@@ -53,6 +63,7 @@ function untestedTexts({ leftOut, pairs, isRenewalUnseen }: Coverage): readonly 
   if (pairs[0] === 0) names.unshift('two faults at once');
   return [
     ...(isRenewalUnseen ? ['renewal, because the lease is too long to wait for on the wall clock'] : []),
+    ...(contendedAcquires === 0 ? ['real contention, because its run was inconclusive twice'] : []),
     ...(names.length === 0 ? [] : [inWords(names)]),
     ...leftOut.flatMap((name) => topologies[name] ?? []),
   ];

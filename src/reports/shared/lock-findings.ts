@@ -66,8 +66,9 @@ export function fixText({ cure }: LockFinding): string | undefined {
   return `${change}. With ${changes} simulated, the failing test cases pass. Your file was not modified`;
 }
 
-/** Returns the `lockbench simulate` command that reproduces a finding. Null if there is none. */
-export function replayOf({ story, lockWords }: LockFinding): string | null {
+/** Returns the command that reproduces a finding. Null if there is none. */
+export function replayOf({ story, lockWords, loadWords }: LockFinding): string | null {
+  if (lockWords && loadWords) return commandLine(['--strategy', ...lockWords, ...loadWords].map(shellQuoted).join(' '));
   if (story === undefined || lockWords === undefined) return null;
   // Only a benchmark can search on the user's own server.
   if (lockWords.includes('--postgres'))

@@ -45,6 +45,7 @@ function lockStatus(simulation: Simulation, exitCode: number): Status {
   const [run, all] = coverage.singles;
   const skipped = run < all ? [`${formatCount(all - run)} of ${countOf(all, 'single-fault test case')}`] : [];
   if (coverage.isRenewalUnseen) skipped.push('renewal');
+  if (coverage.contendedAcquires === 0) skipped.push('real contention');
   return statusOf({
     exitCode,
     subject,
@@ -72,7 +73,9 @@ function diagnostics(simulation: Simulation, command: string): readonly Block[] 
   const { findings, coverage, stories } = simulation;
   const bugs = bugsOf(simulation);
   const serious = graveNotes(findings);
-  const accepted = findings.filter(({ isAccepted, story }) => isAccepted && story !== undefined);
+  const accepted = findings.filter(
+    ({ isAccepted, lockWords, story }) => isAccepted && (story ?? lockWords) !== undefined,
+  );
   const folded = [...foldedWarnings(simulation), ...(stories === 1 ? [] : accepted)];
   return [...bugs, ...warningsIn(simulation), ...accepted].map((finding) =>
     diagnosticOf(finding, {
