@@ -2,7 +2,13 @@ import { Redis } from 'ioredis';
 
 /** Opens one connection, which never reconnects or sends a command twice. Add options such as `tls` here. */
 export function connect(url: string, onError: (error: Error) => void) {
-  const options = { lazyConnect: true, retryStrategy: () => null, disconnectTimeout: 0 };
+  // With maintenance notifications, the client would open a second connection by itself.
+  const options = {
+    lazyConnect: true,
+    retryStrategy: () => null,
+    disconnectTimeout: 0,
+    maintNotifications: 'disabled',
+  } as const;
   const redis = new Redis(url, options).on('error', onError).on('end', () => onError(new Error('connection closed')));
   const stream = () => (redis as { stream?: { cork(): void; uncork(): void } }).stream;
   return {

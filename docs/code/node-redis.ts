@@ -27,7 +27,8 @@ export function connect(url: string, onError: (error: Error) => void) {
       // A repeated subscription sends nothing, so it would not notice a silent connection.
       await redis.ping();
     },
-    // The client already sends the commands of one tick in one write.
+    // The client itself collects commands until the next turn of the event loop, and has no way to send them sooner. So
+    // other work that keeps this process busy can delay a release. With ioredis, it cannot.
     cork() {},
     uncork() {},
     destroy() {

@@ -11,15 +11,19 @@ const releaseScript = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.ca
 
 /** An error that retrying cannot fix. */
 export class PermanentError extends Error {}
-const permanent = /WRONGPASS|NOAUTH|NOPERM|password|certificate|DB index|unknown command|^MOVED/;
+/** Matches the error replies of Redis, which start with a code, and the login and TLS errors of a client. */
+const refusal = /^[A-Z]{3,} |password|certificate/;
+/** The refusals that can end by themselves. A script may put its own text around them. */
+const temporary =
+  /\b(OOM|NOREPLICAS|READONLY|BUSY|LOADING|MISCONF|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|UNBLOCKED)\b|max number of clients|Script killed/;
+const isPermanent = (message: string) => refusal.test(message) && !temporary.test(message);
 
 type Command = (client: ReturnType<typeof connect>) => Promise<unknown>;
 
 /** Opens one connection. Commands that start together share one write to the socket, and one timeout. */
 function open(url: string, errorOf: (error: Error) => Error) {
-  let broken: Error | undefined, batch: ReturnType<typeof startBatch> | undefined, turn: NodeJS.Immediate | undefined;
+  let broken: Error | undefined, batch: ReturnType<typeof startBatch> | undefined;
   let isReady = false;
-  let latest = new Set<(error: unknown) => void>();
   const fail = (error: Error) => {
     if (broken) return;
     broken = errorOf(error);
@@ -27,17 +31,14 @@ function open(url: string, errorOf: (error: Error) => Error) {
   };
   const client = connect(url, fail);
   client.ready.then(() => (isReady = true), fail);
-  const flush = () => {
-    clearImmediate(turn);
-    batch = undefined;
-    client.uncork();
-  };
   const startBatch = () => {
     client.cork();
-    // Collect for a whole turn of the event loop only while a reply is due. That flushes too, if a test fakes timers.
-    if (latest.size > 0) turn = setImmediate(flush);
-    else void Promise.resolve().then(flush);
-    const pending: typeof latest = (latest = new Set());
+    // Write before the event loop goes on, or other work of this process could hold up a release.
+    void Promise.resolve().then(() => {
+      batch = undefined;
+      client.uncork();
+    });
+    const pending = new Set<(error: unknown) => void>();
     // An unresponsive connection can stay open for many minutes, so close it on timeout. Count ten ticks, because a
     // single timer would also fire when this process was merely too busy to read the reply.
     let ticks = 0;
@@ -57,7 +58,6 @@ function open(url: string, errorOf: (error: Error) => Error) {
       const finish = (settle: (result: unknown) => void, result: unknown) => {
         pending.delete(reject);
         if (pending.size === 0) clearInterval(timer);
-        flush();
         settle(result);
       };
       (isReady ? command(client) : client.ready.then(() => command(client))).then(
@@ -82,7 +82,7 @@ export function serverAt(url: string, variable: string, reconnectMs = 100) {
   const address = `${hostname}:${port || 6379}`;
   // Copy only the message, because other fields of the client's error can contain the password.
   const errorOf = ({ message, code }: NodeJS.ErrnoException) =>
-    new (permanent.test(message) ? PermanentError : Error)(`Redis at ${address} (${variable}): ${message || code}`);
+    new (isPermanent(message) ? PermanentError : Error)(`Redis at ${address} (${variable}): ${message || code}`);
   let current: ReturnType<typeof open> | undefined;
   const send = (command: Command) => {
     if (!current || (current.isBroken() && performance.now() - current.openedAt > reconnectMs))

@@ -22,8 +22,8 @@ let servers: Server[] | undefined;
 let isClosed = false;
 /** The servers whose last command has failed. */
 const failing = new Set<Server>();
-/** The servers that have caused a warning, and have not worked since. */
-const reported = new Set<Server>();
+/** The servers that have caused a warning, each with the operation that has not worked there since. */
+const reported = new Map<Server, string>();
 
 function readServers(): Server[] {
   const urls = process.env['REDIS_URLS']?.match(/[^,\s]+/g) ?? [];
@@ -33,9 +33,9 @@ function readServers(): Server[] {
 }
 
 /** Warns once about a misconfigured server, which the majority would otherwise hide until another server fails. */
-function report(server: Server, error: unknown): void {
+function report(server: Server, operation: string, error: unknown): void {
   if (!(error instanceof PermanentError) || reported.has(server)) return;
-  reported.add(server);
+  reported.set(server, operation);
   process.emitWarning(`Redlock cannot use one of its servers. ${error.message}`, 'RedlockWarning');
 }
 
@@ -43,7 +43,7 @@ function report(server: Server, error: unknown): void {
  * Asks all servers concurrently, and resolves as soon as a majority agrees or can no longer agree. Rejects if errors
  * leave the result unknown.
  */
-function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
+function vote(operation: string, ask: (server: Server) => Promise<boolean>): Promise<boolean> {
   return new Promise((resolve, reject) => {
     if (isClosed) throw new PermanentError('the lock was used after close()');
     const pending = new Set((servers ??= readServers()));
@@ -56,11 +56,11 @@ function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
         if (await ask(server)) yes += 1;
         else no += 1;
         failing.delete(server);
-        reported.delete(server);
+        if (reported.get(server) === operation) reported.delete(server);
       } catch (error) {
         errors.push(error as Error);
         failing.add(server);
-        report(server, error);
+        report(server, operation, error);
       }
       pending.delete(server);
       if (yes >= majority || no > minority) return resolve(yes >= majority);
@@ -77,13 +77,13 @@ function vote(ask: (server: Server) => Promise<boolean>): Promise<boolean> {
 
 export const store = {
   async take(name: string, owner: string, ttlMs: number) {
-    if (await vote((server) => server.take(name, owner, ttlMs))) return {};
+    if (await vote('take', (server) => server.take(name, owner, ttlMs))) return {};
     // Keys left on a minority of the servers could keep other clients from reaching a majority.
     await store.release(name, owner);
     return null;
   },
-  extend: (name: string, owner: string, ttlMs: number) => vote((server) => server.extend(name, owner, ttlMs)),
-  release: (name: string, owner: string) => vote((server) => server.release(name, owner).then(() => true)),
+  extend: (name: string, owner: string, ttlMs: number) => vote('extend', (server) => server.extend(name, owner, ttlMs)),
+  release: (name: string, owner: string) => vote('release', (server) => server.release(name, owner).then(() => true)),
   isPermanent: (error: unknown) => error instanceof PermanentError,
   close() {
     isClosed = true;

@@ -8,12 +8,14 @@
 // Waiters: a release notifies the first waiter. Each waiter also retries, so a lost notification only slows the handoff.
 // A waiter that gives up leaves the queue at once. One that crashes or stalls delays the others until it loses its place
 // (`placeMs`) and they retry, by default for up to 0.65 s. The keys of a queue expire `placeMs` after the last attempt.
+// Progress comes before order: a waiter that was stalled for `placeMs` may take a free lock out of turn, and so may any
+// waiter once the lock has been free for that long.
 //
 // Switching: the lock of `lockbench init --like single` uses the same key, so both exclude each other. Its clients do
 // not queue, and can overtake.
 //
 // ACL: ~lock:* ~waiting:lock:* &waiting:lock:* +eval +set +get +del +pexpire +time +lindex +rpush +lrem +hget +hset
-// +hdel +exists +publish +subscribe +ping +info. Without the channels, each handoff waits for the next retry.
+// +hdel +exists +publish +subscribe +ping +info +select. Without the channels, each handoff waits for the next retry.
 //
 // Failover: the lock reconnects to the same address.
 //
@@ -51,10 +53,19 @@ local function first()
   return first()
 end`;
 // Only SET NX grants the lock. The queue merely decides who may try. The hash of attempts must not outlive the list.
+// Its field `free` has the time at which a waiter first found the lock free, but was not first in the queue.
 const takeScript = `${queueScript}
+local function isUnclaimed()
+  if redis.call('exists', KEYS[1]) == 1 then return false end
+  local since = redis.call('hget', KEYS[3], 'free')
+  if not since then redis.call('hset', KEYS[3], 'free', now) end
+  return since and math.abs(now - since) >= ${placeMs}
+end
 local turn = first()
-if (not turn or turn == place) and redis.call('set', KEYS[1], owner, 'PX', ARGV[3], 'NX') then
+local mayTry = not turn or turn == place or ARGV[4] == 'true' or isUnclaimed()
+if mayTry and redis.call('set', KEYS[1], owner, 'PX', ARGV[3], 'NX') then
   if turn then remove(place) end
+  redis.call('hdel', KEYS[3], 'free')
   return 1
 end
 if redis.call('hset', KEYS[3], place, now) == 1 then redis.call('rpush', KEYS[2], place) end
@@ -93,9 +104,10 @@ function listen(): void {
 }
 
 export const store = {
-  async take(name: string, owner: string, ttlMs: number, place = owner) {
+  async take(name: string, owner: string, ttlMs: number, place = owner, wasStalled = false) {
     listen();
-    return (await redis().commands.run(takeScript, keysOf(name), owner, place, String(ttlMs))) === 1 ? {} : null;
+    const values = [owner, place, String(ttlMs), String(wasStalled)];
+    return (await redis().commands.run(takeScript, keysOf(name), ...values)) === 1 ? {} : null;
   },
   extend: async (name: string, owner: string, ttlMs: number) => redis().commands.extend(name, owner, ttlMs),
   release: async (name: string, owner: string, place = '') =>
@@ -112,10 +124,13 @@ export const store = {
 export async function acquireInOrder(name: string, ttlMs: number, waitMs: number) {
   const place = `${channel}/${++places}`;
   let notified: Promise<void>;
+  let askedAt = Infinity;
   const take = (name: string, owner: string, ttlMs: number) => {
     // The notification has its own connection, so it can arrive before the reply to this attempt.
     notified = new Promise((resolve) => waiters.set(place, resolve));
-    return store.take(name, owner, ttlMs, place);
+    const wasStalled = performance.now() - askedAt >= placeMs;
+    askedAt = performance.now();
+    return store.take(name, owner, ttlMs, place, wasStalled);
   };
   const pause = (ms: number) =>
     new Promise((resolve) => {

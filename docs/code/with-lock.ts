@@ -16,13 +16,25 @@ export class LockTimeout extends Error {
 /** `signal` is aborted if the lock is lost, or after `maxHoldMs`. A job must then stop. */
 export type Lease = NonNullable<Awaited<ReturnType<typeof store.take>>> & { signal: AbortSignal };
 
-/** Releases the lock, and never rejects. Retries three times in the background, then leaves the lease to expire. */
-async function release(name: string, owner: string, retries = 3): Promise<void> {
+let hasWarned = false;
+
+/**
+ * Releases the lock, and never rejects. Retries three times in the background, then leaves the lease to expire.
+ * @param isHeld False after a failed attempt, whose caller gets the error anyway
+ */
+async function release(name: string, owner: string, isHeld = true, retries = 3): Promise<void> {
   try {
     await store.release(name, owner);
   } catch (error) {
-    if (retries === 0 || store.isPermanent(error)) return;
-    setTimeout(() => void release(name, owner, retries - 1), 2 * backoffMs).unref();
+    if (!store.isPermanent(error)) {
+      if (retries > 0) setTimeout(() => void release(name, owner, isHeld, retries - 1), 2 * backoffMs).unref();
+    } else if (isHeld && !hasWarned) {
+      hasWarned = true;
+      process.emitWarning(
+        `Locks stay held until they expire, because they cannot be released: ${(error as Error).message}`,
+        'LockWarning',
+      );
+    }
   }
 }
 
@@ -43,7 +55,7 @@ export async function acquire(name: string, ttlMs: number, waitMs: number, take 
     } catch (error) {
       cause = error;
       // The request may have acquired the lock despite the error.
-      await release(name, owner);
+      await release(name, owner, false);
       if (store.isPermanent(error)) throw error;
     }
     const leftMs = deadline - performance.now();
@@ -72,7 +84,9 @@ function controllerWith(checkClock: () => unknown): AbortController {
  *
  * Returns the job's result or error, even if the lock was lost, so call `signal.throwIfAborted()` before each step that
  * needs the lock. A process that stalls for two thirds of the TTL after that check can still overlap with the next
- * holder.
+ * holder. Check `signal` itself: after a stall, a copy from `AbortSignal.any` is aborted only once the timers have run.
+ *
+ * Each waiter polls by itself. For more than about 1,000 waiters on one name, queue the calls in your process first.
  * @param ttlMs Lease duration. After a crash, nobody can acquire the lock for up to this long
  * @param waitMs How long to keep retrying. The last attempt starts at this time, and 0 means a single attempt
  * @param maxHoldMs After this long, `signal` is aborted and renewals stop, so that a hung job loses the lock

@@ -125,8 +125,7 @@ it('the commands of one tick share a write, and one without a reply times out al
   const [answered, silent] = [server.take('answered'), server.take('silent')];
   expect(await answered).toBe(true);
   for (let ticks = 0; ticks < 10; ticks += 1) for (const tick of timers) tick();
-  // The reply flushes too.
-  expect(calls).toEqual(['cork', 'uncork', 'uncork', 'destroy']);
+  expect(calls).toEqual(['cork', 'uncork', 'destroy']);
   await expect(silent).rejects.toThrow('no reply within 1000 ms');
   expect(timers.size).toBe(0);
 });
@@ -200,6 +199,17 @@ describe('Redlock', () => {
     }
     expect(warnings).toEqual([0, 1, 1, 1, 2]);
   });
+
+  it('warns once about a server that grants locks, but refuses to release them', async () => {
+    const emitWarning = vi.fn();
+    const release = async (address: string) => address !== 'c' || Promise.reject(new TypeError('NOPERM'));
+    const serverAt = (address: string) => ({ address, take: async () => true, release: () => release(address) });
+    const scope = { serverAt, process: { env: { REDIS_URLS: 'a,b,c' }, emitWarning }, PermanentError: TypeError };
+    const store = load<Record<'take' | 'release', () => Promise<unknown>>>('redlock', 'store', scope);
+    for (const operation of ['take', 'release', 'take', 'release'] as const)
+      await store[operation]().then(() => delay(1));
+    expect(emitWarning).toHaveBeenCalledOnce();
+  });
 });
 
 it('the Sentinel lock does not trust a WAIT that is older than its write', async () => {
@@ -235,7 +245,7 @@ describe('the commands of one connection', () => {
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
   /** Returns a server whose replies the test sends, and the keys of each write to its socket. */
-  async function connected(scope: object = {}) {
+  async function connected() {
     const writes: string[] = [];
     const replies: ((reply: string) => void)[] = [];
     let corked = '';
@@ -252,7 +262,7 @@ describe('the commands of one connection', () => {
         return new Promise((resolve) => replies.push(resolve));
       },
     };
-    const serverAt = load<(url: string) => Server>('redis-server', 'serverAt', { connect: () => client, ...scope });
+    const serverAt = load<(url: string) => Server>('redis-server', 'serverAt', { connect: () => client });
     const server = serverAt('redis://127.0.0.1');
     const take = (name: string) => server.take(name, 'owner', 1000);
     const replyToAll = (): void => replies.splice(0).forEach((reply) => reply('OK'));
@@ -260,11 +270,11 @@ describe('the commands of one connection', () => {
     await turn();
     replyToAll();
     await first;
-    writes.length = 0;
+    [writes.length, corked] = [0, ''];
     return { server, take, writes, replyToAll };
   }
 
-  it('go out without delay, unless a reply is due. Then they share a write', async () => {
+  it('go out without delay, also while a reply is due', async () => {
     const { take, writes, replyToAll } = await connected();
     const calls = [take('a'), take('b')];
     await Promise.resolve();
@@ -272,9 +282,7 @@ describe('the commands of one connection', () => {
       calls.push(take(name));
       await Promise.resolve();
     }
-    expect(writes).toEqual(['ab']);
-    await turn();
-    expect(writes).toEqual(['ab', 'cd']);
+    expect(writes).toEqual(['ab', 'c', 'd']);
     replyToAll();
     await Promise.all(calls);
   });
@@ -286,14 +294,30 @@ describe('the commands of one connection', () => {
     replyToAll();
     await expect(pending).rejects.toThrow('close() was called');
   });
+});
 
-  it('go out with the next reply if setImmediate is fake', async () => {
-    const { take, writes, replyToAll } = await connected({ setImmediate: () => undefined });
-    const first = take('a');
-    await turn();
-    const second = take('b');
-    replyToAll();
-    await Promise.all([first, second]);
-    expect(writes).toEqual(['a', 'b']);
-  });
+it.each([
+  ["ERR The user executing the script can't run this command or subcommand script: 1a2b, on @user_script:2.", true],
+  ["ERR ACL failure in script: User app has no permissions to run the 'time' command", true],
+  ["CROSSSLOT Keys in request don't hash to the same slot", true],
+  ['MOVED 3999 127.0.0.1:6381', true],
+  ['self-signed certificate', true],
+  ['ERR Error running script (call to f_1a2b): @user_script:1: -OOM command not allowed', false],
+  ["READONLY You can't write against a read only replica.", false],
+  ['BUSY Redis is busy running a script.', false],
+  ['LOADING Redis is loading the dataset in memory', false],
+  ['ERR max number of clients reached', false],
+  ['connect ECONNREFUSED 127.0.0.1:1', false],
+])('no retry can fix %j: %s', async (message, isPermanent) => {
+  const client = {
+    ready: Promise.resolve(),
+    setIfFree: () => Promise.reject(new Error(message)),
+    cork() {},
+    uncork() {},
+    destroy() {},
+  };
+  type ServerAt = (url: string) => { take(name: string): Promise<boolean> };
+  const server = load<ServerAt>('redis-server', 'serverAt', { connect: () => client })('redis://127.0.0.1:1');
+  const error: unknown = await server.take('a').catch((thrown: unknown) => thrown);
+  expect(Object(error).constructor.name).toBe(isPermanent ? 'PermanentError' : 'Error');
 });

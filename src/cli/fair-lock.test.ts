@@ -1,5 +1,9 @@
-/** The queue of `init --like single-fair`, with both clients on a real Redis. */
+/** The queue and the errors of `init --like single-fair` and `single`, with both clients on a real Redis. */
+import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo } from 'node:net';
+import { pipeline } from 'node:stream';
 import { pathToFileURL } from 'node:url';
 import { Redis } from 'ioredis';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -10,6 +14,9 @@ import { codeLike, type CodeSettings, type Design } from './generated-lock.js';
 interface Lock {
   withLock<T>(name: string, ttlMs: number, job: () => Promise<T>, waitMs?: number): Promise<T>;
   close(): Promise<void>;
+  /** Moves the clock of this copy forward. */
+  stall(ms: number): void;
+  readonly warnings: readonly string[];
 }
 
 /** Longer than every test, so nothing here can depend on an expiry or a retry with this delay. */
@@ -28,15 +35,38 @@ afterAll(async () => {
   files.remove();
 });
 
+/** Creates a user with these rules, and returns the login for an address. */
+async function loginWith(...rules: string[]): Promise<string> {
+  const user = randomUUID();
+  await admin.call('ACL', 'SETUSER', user, 'on', '>secret', ...rules);
+  return `${user}:secret@`;
+}
+
+/** Puts a waiter at the head of a queue, or renews its place. It never takes the lock. */
+async function keepSlowWaiter(name: string): Promise<void> {
+  const script = `if redis.call('hset', KEYS[2], 'slow/1', redis.call('time')[1] * 1000 + math.floor(redis.call('time')[2] / 1000)) == 1
+    then redis.call('lpush', KEYS[1], 'slow/1') end`;
+  await admin.eval(script, 2, `waiting:lock:order:${name}`, `waiting:lock:seen:${name}`);
+}
+
 const done = async (): Promise<string> => 'done';
 const queued = (name: string, count: number) =>
   expect.poll(() => admin.llen(`waiting:lock:order:${name}`), patience).toBe(count);
 
 describe.each(['ioredis', 'redis'])('with %s', (client) => {
   /** Imports a copy with its own connections, like another process of the app. */
-  async function load(settings: CodeSettings = {}, login = '', design: Design = 'single-fair'): Promise<Lock> {
+  async function load(
+    settings: CodeSettings = {},
+    login = '',
+    design: Design = 'single-fair',
+    path = '',
+  ): Promise<Lock> {
     const { lock } = codeLike(design, 'lock.mjs', new Set([client]), settings);
-    const text = `const process = { env: { REDIS_URL: 'redis://${login}${address}' } };\n${lock}`;
+    const text = `const process = { env: { REDIS_URL: 'redis://${login}${address}${path}' }, emitWarning: (text) => warnings.push(text) };
+      export const warnings = [];
+      let stalledMs = 0;
+      export const stall = (ms) => (stalledMs += ms);
+      const performance = { now: () => globalThis.performance.now() + stalledMs };\n${lock}`;
     const app = (await import(pathToFileURL(files.file(`${randomUUID()}.mjs`, text)).href)) as Lock;
     locks.push(app);
     return app;
@@ -113,6 +143,98 @@ describe.each(['ioredis', 'redis'])('with %s', (client) => {
     expect(await next).toBe('done');
     expect(await admin.keys(`*${name}`)).toEqual([]);
   });
+
+  it('grants a lock that the first waiter leaves free', async () => {
+    const [name, app] = [randomUUID(), await load()];
+    await keepSlowWaiter(name);
+    await expect(app.withLock(name, longMs, done, 0)).rejects.toThrow('it is already held');
+    using _ = setInterval(() => void keepSlowWaiter(name), 20);
+    const readMark = () => admin.hget(`waiting:lock:seen:${name}`, 'free');
+    expect(await app.withLock(name, longMs, readMark, 10_000)).toBeNull();
+  });
+
+  it('lets a waiter take a free lock out of turn only after it has stalled', async () => {
+    const [name, app] = [randomUUID(), await loadListener()];
+    await keepSlowWaiter(name);
+    const call = app.withLock(name, longMs, done, 10 * longMs);
+    await queued(name, 2);
+    const place = String(await admin.lindex(`waiting:lock:order:${name}`, 1));
+    const wake = () => admin.publish(place.replace(/\/\d+$/, ''), place);
+    await admin.hset(`waiting:lock:seen:${name}`, place, 0);
+    await wake();
+    await expect
+      .poll(async () => Number(await admin.hget(`waiting:lock:seen:${name}`, place)), patience)
+      .toBeGreaterThan(0);
+    app.stall(3 * longMs);
+    await wake();
+    expect(await call).toBe('done');
+  });
+
+  it('selects a database with the ACL of its header', async () => {
+    const app = await load({}, await loginWith(...aclOfHeader()), 'single-fair', '/2');
+    expect(await app.withLock(randomUUID(), longMs, done)).toBe('done');
+  });
+
+  it('throws an error that no retry can fix, instead of calling the lock busy', async () => {
+    const withoutTime = await load({}, await loginWith('~*', '&*', '+@all', '-time'));
+    await expect(withoutTime.withLock(randomUUID(), longMs, done, longMs)).rejects.toThrow(
+      /can't run this command|no permissions/,
+    );
+    const name = randomUUID();
+    await admin.set(`waiting:lock:order:${name}`, 'no list');
+    await expect((await load()).withLock(name, longMs, done, longMs)).rejects.toThrow('WRONGTYPE');
+    expect(withoutTime.warnings).toEqual([]);
+  });
+
+  it.each([
+    ['OOM', 'maxmemory', '1'],
+    ['NOREPLICAS', 'min-replicas-to-write', '1'],
+  ])('keeps retrying after %s', async (code, setting, value) => {
+    const app = await load();
+    await admin.config('SET', setting, value);
+    const error: unknown = await app.withLock(randomUUID(), longMs, done, 10).catch((thrown: unknown) => thrown);
+    await admin.config('SET', setting, '0');
+    expect(error).toMatchObject({ name: 'LockTimeout', message: expect.stringContaining(code) });
+  });
+
+  it('warns once if it may not release, and returns the result of the job', async () => {
+    const app = await load({}, await loginWith('~*', '+@all', '-eval'), 'single');
+    for (const name of [randomUUID(), randomUUID()]) expect(await app.withLock(name, longMs, done)).toBe('done');
+    expect(app.warnings).toEqual([expect.stringMatching(/cannot be released.*NOPERM/)]);
+  });
+
+  it('asks for no maintenance notifications, which would open a second connection', async () => {
+    const sent: string[] = [];
+    const proxy = createServer((socket) => {
+      socket.on('data', (data) => sent.push(String(data)));
+      pipeline(socket, connect(server.endpoint.port, '127.0.0.1'), socket, () => {});
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    const { lock } = codeLike('single', 'lock.mjs', new Set([client]));
+    const text = `const process = { env: { REDIS_URL: 'redis://127.0.0.1:${(proxy.address() as AddressInfo).port}' } };\n${lock}`;
+    const app = (await import(pathToFileURL(files.file(`${randomUUID()}.mjs`, text)).href)) as Lock;
+    await app.withLock(randomUUID(), longMs, done);
+    await app.close();
+    proxy.close();
+    expect(sent.join('')).toMatch(/PX/);
+    expect(sent.join('')).not.toMatch(/maint_notifications/i);
+  });
+
+  // node-redis always writes in the next turn of the event loop.
+  if (client === 'ioredis')
+    it('sends a release before the event loop goes on, even while another reply is due', async () => {
+      const [name, app] = [randomUUID(), await load({}, '', 'single')];
+      const [started, job] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+      const holding = app.withLock(name, longMs, () => (started.resolve(), job.promise));
+      await started.promise;
+      const other = app.withLock(randomUUID(), longMs, done);
+      for (let step = 0; step < 40; step += 1) await Promise.resolve(step === 10 && job.resolve());
+      // This program blocks the event loop, and ends only when the key is gone.
+      const wait = `const socket = net.connect(${server.endpoint.port}), ask = () => socket.write('EXISTS lock:${name}\\r\\n');
+        socket.on('connect', ask).on('data', (reply) => (reply.includes(':0') ? socket.end() : ask()));`;
+      expect(spawnSync(process.execPath, ['-e', wait], patience).status).toBe(0);
+      await Promise.all([holding, other]);
+    });
 
   it('and the lock of --like single exclude each other', async () => {
     const [fair, plain] = [await load(), await load({}, '', 'single')];
