@@ -12,6 +12,7 @@ const costs: Required<Costs> = {
   whyMissing: null,
   skipped: { 'cost.splitVote': 'the lock has one server' },
   isAtRealServer: false,
+  exclusion: [{ overlaps: 2, outlastsLease: true }],
   sleepsThroughRelease: true,
   givesUpAfterMs: 1,
   commands: [{ name: 'SET', roundTrip: 0, isRelease: false, origin }],

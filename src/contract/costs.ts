@@ -94,6 +94,14 @@ export interface RepeatedCommand {
   readonly origin: Origin | null;
 }
 
+/** The check of mutual exclusion in one seed of a replay. */
+export interface Exclusion {
+  /** How often a job ran while another one held the same lock. */
+  readonly overlaps: number;
+  /** True if the longest job loses its lock, whether or not a replayed request has asked for it then. */
+  readonly outlastsLease: boolean;
+}
+
 export interface Costs {
   /** Maps each measured metric to its values, one value for each simulation. */
   readonly values: Readonly<Partial<Record<CostName, readonly number[]>>>;
@@ -101,6 +109,8 @@ export interface Costs {
   readonly whyMissing: string | null;
   /** Why a cost of a stall or of a replay was tried, but has no value. */
   readonly skipped?: Readonly<Partial<Record<CostName, string>>>;
+  /** One entry for each seed of the replay. Missing without a replay. */
+  readonly exclusion?: readonly Exclusion[];
   /** True if the costs were counted on a real server with the wall clock, not the simulated clock. Default: false */
   readonly isAtRealServer?: boolean;
   readonly commands: readonly JobCommand[];

@@ -26,6 +26,7 @@ export const bugRules = {
   'no-transaction': 'overlap',
   'server-lost-lock': 'overlap',
   'mixed-versions': 'overlap',
+  'replay-overlap': 'overlap',
   'granted-late': 'granted-late',
   'late-write': 'late-write',
   'renewal-stops': 'renewal-stops',

@@ -1,5 +1,6 @@
 /** Types for simulating a lock under the traffic of a user's application. */
 
+import type { Exclusion } from './costs.js';
 import type { Hold, KeyChoice, RetryPlan } from './plan.js';
 
 export interface Load extends Hold {
@@ -63,4 +64,6 @@ export interface LoadFigures {
   readonly commandsPerJob: number;
   /** The share of the jobs that gave up, or waited for longer than `waitMs`. Null if it was not recorded. */
   readonly lateShare: number | null;
+  /** Missing unless the requests were recorded. */
+  readonly exclusion?: Exclusion;
 }

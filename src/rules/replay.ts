@@ -26,8 +26,8 @@ export interface TrafficFile extends Pick<Replay, 'file' | 'sha256'> {
 }
 
 export const defaultPartMs = 60_000;
-/** The replay of `compare --against`. The limit applies to each seed. */
-export const simulatedReplay = { seeds: 3, processes: 8, mostCommands: 200_000 } as const;
+/** The replay of `compare --against`. `seeds` is their total after each round. The limit applies to each seed. */
+export const simulatedReplay = { seeds: [3, 8, 24], processes: 8, mostCommands: 200_000 } as const;
 export const tooManyCommands = (most: number): string => `the load needs more than ${formatCount(most)} commands`;
 const namedKeys = 5;
 /** Simultaneous requests start this many ms apart. That is more than the rounding error of a clock reading. */

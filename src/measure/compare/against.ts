@@ -37,6 +37,7 @@ import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { lostProtection } from './lost-protection.js';
 import { mixedVerdict, mixVersions } from './probes/mixed-versions.js';
 import { costsWithReplay } from './replay.js';
+import { overlapBugs } from './replay-overlaps.js';
 import { identicalPart } from './identical.js';
 import type { ComparePlan } from './plan.js';
 import { allowanceOf } from './allowance.js';
@@ -222,6 +223,7 @@ export async function comparedVersions(
     newMistakes: [
       ...withoutVariants(bugsIn(now).filter((one) => !oldBugs.includes(one))),
       ...lost,
+      ...overlapBugs(before?.costs, now.costs, accepted),
       ...(mixed?.bugs ?? []),
     ],
     oldMistakes: withoutVariants(oldBugs),

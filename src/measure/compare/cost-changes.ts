@@ -2,10 +2,12 @@
  * Decides which costs of a lock, such as round trips or bytes sent, differ between two versions. Small differences are
  * ignored, because they can be random.
  */
+import { pooledInterval } from '../../base/statistics.js';
 import type { CostChange } from '../../contract/baseline.js';
 import {
   costKinds,
   costNames,
+  isReplayCost,
   isRise,
   isStallCost,
   replayCostNames,
@@ -15,6 +17,7 @@ import {
 import { costOrReason } from '../metrics/metrics.js';
 import { accepts } from '../../rules/limits.js';
 import { stateOf, type State } from './checks/checks.js';
+import { seedsWithOverlaps } from './replay-overlaps.js';
 
 export type { CostChange };
 
@@ -42,6 +45,18 @@ function isAbove(high: readonly number[], low: readonly number[], name: CostName
   return exceptions <= allowedShare * high.length * low.length;
 }
 
+/**
+ * Returns whether the confidence intervals of two versions are apart. A replay starts with three seeds, whose ranks
+ * would be apart by chance once in 20 times.
+ */
+function isApart(high: readonly number[], low: readonly number[], name: CostName): boolean {
+  // A few seeds can have the same number of failures by chance, so some spread is always assumed.
+  const leastDeviation = costKinds[name].by / 2;
+  const clustersOf = (seeds: readonly number[]): number[][] => seeds.map((value) => [value]);
+  const [upper, lower] = [high, low].map((seeds) => pooledInterval(clustersOf(seeds), leastDeviation, 3));
+  return upper !== null && lower !== null && upper.low > lower.high;
+}
+
 export function costChanges(
   baseline: Costs | null,
   candidate: Costs | null,
@@ -62,9 +77,12 @@ export function costChanges(
     const [oldSeeds, newSeeds] = [baseline, candidate].map((costs) => costs?.values[name] ?? []);
     const verdict = verdictOf(name, before, now);
     const [high, low] = verdict === 'worse' ? [newSeeds, oldSeeds] : [oldSeeds, newSeeds];
-    const isChance = (verdict === 'worse' || verdict === 'better') && !isAbove(high, low, name);
+    const isConfirmed = isReplayCost(name) ? isApart : isAbove;
+    const isChance = (verdict === 'worse' || verdict === 'better') && !isConfirmed(high, low, name);
+    // A job that overlaps with the holder has skipped its wait.
+    const isUnearned = verdict === 'better' && name === 'replay.wait.mean' && seedsWithOverlaps(candidate) > 0;
     const isAccepted = accepts(accepted, name, costKinds[name], now);
-    return { name, baseline: before, candidate: now, isAccepted, verdict: isChance ? 'same' : verdict };
+    return { name, baseline: before, candidate: now, isAccepted, verdict: isChance || isUnearned ? 'same' : verdict };
   });
   // A slower handoff also lengthens both stalls. With a size, it covers them only in the change that raises it.
   const coversStalls =

@@ -1,11 +1,13 @@
 /** Replays the user's traffic through each version of a lock on the simulated clock, for `compare --against`. */
-import { replayCostNames, type CostName, type Costs, type LoadFigures } from '../../contract/index.js';
+import { isReplayCost, replayCostNames, type CostName, type Costs, type LoadFigures } from '../../contract/index.js';
 import type { LoadTrial, LockTest, Plan, StrategyPlan } from '../../contract/index.js';
 import { simulatedReplay, tooManyCommands } from '../../rules/replay.js';
 import { hasOnlyOwnRetries } from '../../rules/retry-name.js';
 import { replayedRequests } from '../../user-code/traffic/traffic-file.js';
 import { withRunner } from '../../verify/virtual-time/simulate.js';
 import { refuseOwnRetryThreshold } from '../run/open-questions.js';
+import { costChanges, costStateOf, verdictOf } from './cost-changes.js';
+import { hasNewOverlaps, overlapBugs, overlapName } from './replay-overlaps.js';
 
 export interface CountedLock extends Pick<LockTest, 'costs' | 'waitsByItself'> {
   readonly strategy: StrategyPlan;
@@ -24,19 +26,31 @@ function valuesOf(all: readonly LoadFigures[]): Partial<Record<CostName, number[
   };
 }
 
-/** Returns the figures of each seed, or the reason why there are none. */
-async function replayed(plan: Plan, { strategy, costs }: CountedLock, addsRetries: boolean, signal: AbortSignal) {
+/** The figures of each seed, or the reason why there are none. */
+type Seeds = readonly LoadFigures[] | string;
+
+interface Round {
+  readonly plan: Plan;
+  /** The total number of seeds after this round. */
+  readonly seeds: number;
+  readonly addsRetries: boolean;
+  readonly signal: AbortSignal;
+}
+
+async function replayed({ strategy, costs }: CountedLock, earlier: Seeds, round: Round): Promise<Seeds> {
+  if (typeof earlier === 'string') return earlier;
+  const { plan, seeds, addsRetries, signal } = round;
   const requests = replayedRequests(plan);
   if (requests === undefined || costs?.isAtRealServer === true) return 'the lock cannot run on a simulated clock';
-  const { seeds, mostCommands } = simulatedReplay;
+  const { mostCommands } = simulatedReplay;
   const jobs = requests.atMs.length;
   if (leastCommands * jobs > mostCommands) return tooManyCommands(mostCommands);
   const { holdMs, holdSpread, keys, latencyMs, waitMs, ttlMs } = plan;
   const load = { clients: jobs, rateHz: 0, keys, latencyMs, holdMs, ...(holdSpread && { holdSpread }) };
   const retry = addsRetries ? strategy.retry : { ...strategy.retry, limit: 0 };
   return withRunner({ strategy, signal }, async (runner) => {
-    const all: LoadFigures[] = [];
-    for (let seed = 1; seed <= seeds; seed += 1) {
+    const all = [...earlier];
+    for (let seed = all.length + 1; seed <= seeds; seed += 1) {
       const trial: LoadTrial = { load, jobs, ttlMs, retryMs: 0, recorded: { requests, seed, waitMs, retry } };
       const figures = await runner.load(trial);
       if (typeof figures === 'string') return figures;
@@ -46,23 +60,49 @@ async function replayed(plan: Plan, { strategy, costs }: CountedLock, addsRetrie
   });
 }
 
+function costsWith(lock: CountedLock, seeds: Seeds): Costs {
+  const none = { values: {}, whyMissing: null, commands: [], retry: null, waiterCommands: null, leaks: [] };
+  const costs: Costs = lock.costs ?? none;
+  if (typeof seeds === 'string') {
+    const skipped = Object.fromEntries(replayCostNames.map((name) => [name, seeds]));
+    return { ...costs, skipped: { ...costs.skipped, ...skipped } };
+  }
+  const exclusion = seeds.flatMap((seed) => seed.exclusion ?? []);
+  return { ...costs, values: { ...costs.values, ...valuesOf(seeds) }, exclusion };
+}
+
+/** Returns whether further seeds could change the exit code. */
+export function needsMoreSeeds(before: Costs, now: Costs, accepted: readonly string[]): boolean {
+  if (hasNewOverlaps(before, now) && !accepted.includes(overlapName))
+    return overlapBugs(before, now, accepted).length === 0;
+  const changes = costChanges(before, now, accepted).filter(({ name }) => isReplayCost(name));
+  const states = changes.map(costStateOf);
+  if (!states.includes('worse')) return states.includes('inconclusive');
+  // Fewer failures would excuse the longer waits.
+  const failed = changes.find(({ name }) => name === 'replay.failed');
+  return failed?.verdict === 'same' && verdictOf(failed.name, failed.baseline, failed.candidate) === 'better';
+}
+
 /**
  * Returns the costs of each version together with those of its replay. If one version waits or retries by itself,
  * lockbench adds retries to none, as in a sweep.
+ * @param locks The new version, followed by the old one if there is one.
  */
-export function costsWithReplay(plan: Plan, locks: readonly CountedLock[], signal: AbortSignal): Promise<Costs[]> {
+export async function costsWithReplay(
+  plan: Plan,
+  locks: readonly CountedLock[],
+  signal: AbortSignal,
+): Promise<Costs[]> {
   const addsRetries = !locks.some((lockTest) => hasOnlyOwnRetries({ retry: lockTest.strategy.retry, lockTest }));
   if (addsRetries) for (const lock of locks) refuseOwnRetryThreshold(plan, lock.strategy, lock);
-  const none = { values: {}, whyMissing: null, commands: [], retry: null, waiterCommands: null, leaks: [] };
-  return Promise.all(
-    locks.map(async (lock) => {
-      const costs: Costs = lock.costs ?? none;
-      const figures = await replayed(plan, lock, addsRetries, signal);
-      if (typeof figures !== 'string') return { ...costs, values: { ...costs.values, ...valuesOf(figures) } };
-      return {
-        ...costs,
-        skipped: { ...costs.skipped, ...Object.fromEntries(replayCostNames.map((name) => [name, figures])) },
-      };
-    }),
-  );
+  let all: Seeds[] = locks.map(() => []);
+  let costs: Costs[] = [];
+  for (const seeds of simulatedReplay.seeds) {
+    const round = { plan, seeds, addsRetries, signal };
+    all = await Promise.all(all.map((earlier, at) => replayed(locks[at], earlier, round)));
+    costs = all.map((figures, at) => costsWith(locks[at], figures));
+    const isCompared = all.filter((figures) => typeof figures !== 'string').length === 2;
+    if (!isCompared || !needsMoreSeeds(costs[1], costs[0], locks[0].strategy.accepted ?? [])) break;
+  }
+  return costs;
 }

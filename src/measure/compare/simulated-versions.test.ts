@@ -73,7 +73,7 @@ it.each([
   ['no version waits by itself, so that lockbench retries', {}, [0, 0, 0]],
   ['the other version waits by itself, so that nobody retries', { waitsByItself: true }, [0.5, 0.5, 0.5]],
 ] as const)('replays the requests if %s', async (_, other, failed) => {
-  const notReplayed = { strategy, costs: { isAtRealServer: true } as Costs, ...other };
+  const notReplayed = { strategy, costs: { values: {}, isAtRealServer: true } as Costs, ...other };
   const [costs] = await costsWithReplay(plan, [{ strategy }, notReplayed], signal);
   expect(costs.values['replay.failed']).toEqual(failed);
 });

@@ -5,6 +5,7 @@ import { inWords } from '../../base/words.js';
 import type { LockFinding } from '../../contract/index.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
 import { isRequiredAndOpen, ofKind } from '../../measure/compare/checks/checks.js';
+import { overlapName, overlapsText, seedsWithOverlaps } from '../../measure/compare/replay-overlaps.js';
 import { coverageLine, coverageText } from '../shared/coverage.js';
 import type { Diagnostic, LabelledLine } from '../shared/diagnostic-blocks.js';
 import { diagnosticOf } from '../shared/diagnostic.js';
@@ -86,10 +87,25 @@ function warningsIn(document: AgainstDocument, changes: readonly MetricChange[])
   ];
 }
 
+/** Mentions the overlaps of a replay that no new bug reports. */
+function overlapRemarks({ exact, revision }: AgainstDocument): readonly string[] {
+  if (exact.newMistakes.some(({ name }) => name === overlapName)) return [];
+  const versions = [
+    ['with this change', exact.candidate.costs],
+    [`on ${revision.name}`, exact.baseline?.costs],
+  ] as const;
+  const texts = versions.flatMap(([where, costs]) =>
+    seedsWithOverlaps(costs) > 0 ? `${overlapsText(costs)} ${where}` : [],
+  );
+  if (texts.length === 0) return [];
+  return [`With your traffic, two clients held the lock ${inWords(texts)}, which shortens the replayed waits`];
+}
+
 function remarksOf(report: LockReport, changes: readonly MetricChange[]): readonly string[] {
   const unfinished = failedProbes(report.document).map(({ name }) => name);
   const isTenfold = ofKind(report.checks, 'timed load').some(isRequiredAndOpen);
   return [
+    ...overlapRemarks(report.document),
     ...worseRemarks(changes),
     ...(isTenfold ? ['This change looked at least 10 times slower, which is too much to pass'] : []),
     ...unconfirmedRemarks(inconclusiveLoads(report)),
@@ -126,7 +142,8 @@ export function againstPage(document: AgainstDocument): Page {
     hasBaseline: exact.baseline !== null,
     counts: { 'serious warning': serious, warning: warnings.length - serious },
     remarks: remarksOf(report, changes),
-    hasWarning: unconfirmedRemarks(inconclusiveLoads(report)).length > 0,
+    hasWarning:
+      unconfirmedRemarks(inconclusiveLoads(report)).length > 0 || seedsWithOverlaps(exact.candidate.costs) > 0,
     reasons: [
       partial ? 'the run was interrupted' : null,
       isDecided || isIdentical ? null : unfinishedSearchText,

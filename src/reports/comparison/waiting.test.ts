@@ -103,26 +103,27 @@ describe('a replay', () => {
       'replay.wait.p99': [1000 * p99Ms],
       'replay.commands': [p99Ms],
     });
-  const main = replayed(0.02, [20, 21, 22]);
+  const main = replayed(0.03, [20, 21, 22]);
 
   it.each([
-    ['a mean wait that is a quarter longer', replayed(0.02, [26, 27, 28]), 4, { 'replay.wait.mean': 'worse' }],
-    ['a smaller rise', replayed(0.029, [25, 26, 27]), 0, {}],
-    ['a rise in one seed', replayed(0.02, [20, 21, 60]), 0, { 'replay.wait.mean': 'inconclusive' }],
-    ['another point of failures with shorter waits', replayed(0.031, [2, 2, 2]), 4, { 'replay.failed': 'worse' }],
+    ['a mean wait that is a quarter longer', replayed(0.03, [26, 27, 28]), 4, { 'replay.wait.mean': 'worse' }],
+    ['a rise within the spread', replayed(0.03, [24, 27, 30]), 0, { 'replay.wait.mean': 'inconclusive' }],
+    ['a smaller rise', replayed(0.039, [25, 26, 27]), 0, {}],
+    ['a rise in one seed', replayed(0.03, [20, 21, 60]), 0, { 'replay.wait.mean': 'inconclusive' }],
+    ['more failures with shorter waits', replayed(0.06, [2, 2, 2]), 4, { 'replay.failed': 'worse' }],
     [
       'fewer failures with longer waits',
       replayed(0, [90, 90, 90]),
       0,
       { 'replay.failed': 'better', 'replay.wait.mean': 'excused' },
     ],
-    ['a tenfold p99 and number of commands', replayed(0.02, [20, 21, 22], 1000), 0, {}],
+    ['a tenfold p99 and number of commands', replayed(0.03, [20, 21, 22], 1000), 0, {}],
   ])('judges %s', (_, now, exitCode, marks) => {
     expect([compared(main, now).exitCode, marksOf(compared(main, now))]).toEqual([exitCode, marks]);
   });
 
   it('has a group and a value for --accept of its own', () => {
-    const slower = replayed(0.02, [40, 40, 40]);
+    const slower = replayed(0.03, [40, 40, 40]);
     const page = againstPage(changed({ traffic }, {}, compared(main, slower)));
     expect(resultsOf(page)).toMatchObject({
       'Simulated, so identical on every machine': 'no regression',
@@ -133,6 +134,18 @@ describe('a replay', () => {
       expect.stringContaining('1,000 requests'),
     ]);
     expect(['40ms', '30ms'].map((size) => compared(main, slower, `replay.wait.mean=${size}`).exitCode)).toEqual([0, 4]);
+  });
+
+  it('mentions overlaps at the top, unless they are a new bug', () => {
+    const withOverlaps = (...counts: number[]) =>
+      version({}, {}, { exclusion: counts.map((overlaps) => ({ overlaps, outlastsLease: true })) });
+    const document = changed({ traffic }, {}, compared(withOverlaps(0, 1, 0), withOverlaps(2, 0, 3)));
+    expect(JSON.stringify(againstPage(document).verdict)).toContain(
+      'two clients held the lock 5 times in 2 of 3 seeds with this change and once in 1 of 3 seeds on main',
+    );
+    const withBug = changed({}, { newMistakes: [{ name: 'replay-overlap', isMistake: true }] }, document);
+    for (const other of [withBug, compared(withOverlaps(0), withOverlaps(0))])
+      expect(JSON.stringify(againstPage(other).verdict)).not.toContain('two clients');
   });
 
   const skipped: Costs['skipped'] = Object.fromEntries(replayCostNames.map((name) => [name, 'it is too large']));

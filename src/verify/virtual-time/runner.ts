@@ -239,13 +239,12 @@ export class TestCaseRunner {
   /** Returns the setup for the round-trip, leak and load measurements. */
   get costSetup(): CostSetup {
     const forget = (isClean: boolean): void => {
-      if (this.#isStateful || !isClean) this.#modules.clear();
+      this.#modules.clear();
       this.#hasLeftovers ||= !isClean;
     };
     this.#modules.clear();
     Error.stackTraceLimit = 40;
-    const load = async (process: SimProcess, mayBeQuick: boolean): Promise<LockModule> =>
-      this.#modules.get(process.number) ?? this.#load(process, mayBeQuick);
+    const load = (process: SimProcess, mayBeQuick: boolean): Promise<LockModule> => this.#load(process, mayBeQuick);
     return { world: this.#world, facts: this.#facts, load, forget };
   }
 

@@ -24,10 +24,10 @@ export interface CostSetup {
   readonly facts: LockProfile;
   /** True if a package keeps a connection of an earlier simulation, so that a waiter may listen on a dead one. */
   readonly keepsConnection?: boolean;
-  /** Loads the lock's module for a simulated process. */
+  /** Loads a fresh copy of the lock's module. A used one may keep a connection that has ended with its simulation. */
   load(process: SimProcess, mayBeQuick: boolean): Promise<LockModule>;
   /**
-   * Clears the cache of lock modules if they may contain state from the last simulation.
+   * Discards the modules of the last simulation.
    * @param isClean True if all calls to the lock have returned.
    */
   forget(isClean: boolean): void;
@@ -73,6 +73,8 @@ export interface JobOrder {
   readonly retryMs?: number;
   /** Lets the request give up as in a benchmark. Its `enteredMs` is then infinite. Default: it retries forever */
   readonly patience?: Patience | undefined;
+  /** Interval in ms at which the job calls the lock's `extend`, if it has one. Default: the job never does */
+  readonly extendAfterMs?: number | undefined;
   readonly onEntered?: () => void;
   /** Ends the job early. */
   readonly ends?: Promise<void>;
@@ -112,6 +114,10 @@ export class CostStage {
   readonly blockers: (Sent | undefined)[] = [];
   /** Returns the extra time in ms that a request of a process takes to reach a server. */
   extraDelayMs: (process: SimProcess, server: number) => number = () => 0;
+  /** How often a job began or resumed its work while another job worked under the same lock. */
+  overlaps = 0;
+  /** The number of jobs that are working, by the name of their lock. */
+  readonly #working = new Map<string, number>();
   #onSent: (() => void) | null = null;
   #lateAnswer: { readonly process: SimProcess; readonly forMs: number; readonly left: number[] } | null = null;
   #crash: string | null = null;
@@ -227,7 +233,7 @@ export class CostStage {
       waitMs: patience?.waitMs ?? waitMs,
       jobMs,
       fails,
-      extendAfterMs: null,
+      extendAfterMs: job.extendAfterMs ?? null,
       ends: job.ends,
     };
     let refusal: Pick<JobTimes, 'refusedAfterMs'> = {};
@@ -239,6 +245,9 @@ export class CostStage {
           if (kind === 'entered') times.enteredMs = Math.min(times.enteredMs, this.nowMs);
           if (kind === 'entered') job.onEntered?.();
           if (kind === 'left') times.leftMs = this.nowMs;
+          // A job pauses during `extend`, and does not resume if that fails.
+          if (kind === 'entered' || kind === 'extended') this.#countWorking(name, 1);
+          if (kind === 'left' || kind === 'extending') this.#countWorking(name, -1);
         }),
       );
       if (times.enteredMs < Infinity) break;
@@ -249,6 +258,14 @@ export class CostStage {
     }
     this.#openJobs -= 1;
     return { ...times, ...refusal, returnedMs: this.nowMs };
+  }
+
+  #countWorking(name: string, change: 1 | -1): void {
+    const count = (this.#working.get(name) ?? 0) + change;
+    if (change === 1 && count > 1) this.overlaps += 1;
+    // Deletes the entry, so that the test for leaks does not count its memory.
+    if (count === 0) this.#working.delete(name);
+    else this.#working.set(name, count);
   }
 
   /** Returns the delay before the next attempt. Null if the request gives up. */
