@@ -12,7 +12,7 @@ export interface AdapterEnv extends StrategyEnv {
    * Prefix and suffix of the Redis key of a user's lock. The key is prefix + lock name + suffix. lockbench reads the
    * expiry of this key to find out when the lease ends.
    * - null: the lock has no such key
-   * - missing: the lock does not renew its own lease
+   * - missing: the lock does not renew its own lease, and each grant gets the same one
    */
   readonly leaseKey?: readonly [before: string, after: string] | null;
   /** Number of the Redis database that contains this key, unless the server's address names one. Default: 0 */
@@ -34,4 +34,6 @@ export interface AdapterSession extends LockSession {
    * are tied to a connection.
    */
   loseLocks?(): void;
+  /** Reads from Redis how long a lock stays taken, in ms. At most 0 if that is unknown. */
+  leaseLeftMs?(key: string): Promise<number>;
 }

@@ -44,6 +44,8 @@ export const rowFlags = {
   tooLong: 4096,
   /** The previous holder passed the lock on within its worker, without waiting for a server. */
   localHandoff: 8192,
+  /** See `Grant.isRenewalAssumed`. */
+  assumedRenewal: 16_384,
 } as const;
 
 export interface GrantRows {

@@ -123,6 +123,8 @@ export interface RedisKeys {
 export interface OwnLease {
   readonly ttlMs: number;
   readonly ms: number;
+  /** The longest lease in ms, if it varies between grants. `ms` is then the shortest. */
+  readonly longestMs?: number;
   /** True if the lock was still held after `ms`, when the trial ended. */
   readonly isAtLeast?: true;
 }

@@ -26,6 +26,8 @@ export interface OverlapEvidence {
    * had already expired. Null if the lock never expires.
    */
   readonly leaseLeftMs?: number | null;
+  /** True if that time includes a renewal that lockbench has only assumed. */
+  readonly isRenewalAssumed?: true;
   readonly moreEntered: number;
   /**
    * The client that released another holder's lock, or null if there was none. It did so `lateMs` after its own lease

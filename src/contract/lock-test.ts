@@ -162,7 +162,7 @@ export interface LockTest {
    * Overhead of the lock, such as round trips. Missing if it was not requested, or if the test ran on the wall clock.
    */
   readonly costs?: Costs;
-  /** The lock's leases for up to two TTLs. Missing if they equal these TTLs. */
+  /** The lock's leases for some TTLs. A benchmark puts that of its own keys first. Missing if they equal these TTLs. */
   readonly leases?: readonly OwnLease[];
   /** True if only the base cases ran, and no fault was injected into them. */
   readonly isUnsearched?: true;
@@ -194,6 +194,8 @@ export interface LockTest {
    * `standingSuffixes`, they can contain placeholders.
    */
   readonly keyParts: readonly [before: string, after: string] | null;
+  /** True if the lock is held exactly as long as that key exists. Missing otherwise. */
+  readonly showsLease?: true;
   /**
    * Suffixes of the Redis keys that remain after a release, such as counters for fencing tokens. An empty string means
    * that the lock's own key remains.

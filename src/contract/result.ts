@@ -272,8 +272,10 @@ export interface RunResult extends Hold {
    * Time in ms until the servers replace an unresponsive primary or leader. Missing if they never do, or if unknown.
    */
   readonly timerMs?: number;
-  /** The lease in ms. */
+  /** The lease in ms, or the shortest one if it varies between grants. */
   readonly ttlMs: number;
+  /** The longest lease in ms. Missing unless the lease varies. */
+  readonly longestLeaseMs?: number;
   /** The value of `--ttl` in ms, if the lock sets another lease. */
   readonly givenTtlMs?: number;
   readonly thinkMs: number;

@@ -207,6 +207,8 @@ export interface Grant {
   readonly validUntilMs: number;
   /** True if `validUntilMs` is only an estimate, and the real lease can end later. Default: false */
   readonly isAssumed?: boolean;
+  /** True if `validUntilMs` includes a renewal that lockbench could not observe. Default: false */
+  readonly isRenewalAssumed?: boolean;
   readonly fence?: bigint;
   /**
    * Calls the listener when the lock is lost, or immediately if the lock is already lost. Returns a function that

@@ -9,7 +9,8 @@ export function holdText(plan: Hold & Pick<Plan, 'ttlMs'> & Partial<Pick<Plan, '
   return `${holdOption(plan)}${isStopped ? ' or until the lease expires' : ''}`;
 }
 
-/** Names the lease of a lock that does not use the TTL that it is given. */
-export function ownLeaseText(test: Pick<LockTest, 'leases'>, leaseMs: number): string {
-  return `own lease of ${hasUnknownLease(test) ? 'at least ' : ''}${formatSettingMs(leaseMs)}`;
+/** Names the lease of a lock that does not use the TTL that it is given, or its range if it varies. */
+export function ownLeaseText(test: Pick<LockTest, 'leases'>, leaseMs: number, longestMs?: number): string {
+  const range = longestMs === undefined ? '' : ` to ${formatSettingMs(longestMs)}`;
+  return `own lease of ${hasUnknownLease(test) ? 'at least ' : ''}${formatSettingMs(leaseMs)}${range}`;
 }

@@ -2,7 +2,7 @@
 import { omit } from '../base/omit.js';
 import type { Measurement, Plan, StrategyPlan } from '../contract/index.js';
 import { freeKeySettings } from './keys.js';
-import { leaseMsOf, withTimeForLease } from './own-lease.js';
+import { leaseFieldsOf, leaseMsOf, withTimeForLease } from './own-lease.js';
 
 /** These fields describe a whole run, and mean nothing for one of its rounds. */
 const ofRun = [
@@ -25,6 +25,8 @@ export interface RoundPlan extends Omit<Plan, (typeof ofRun)[number]> {
   readonly isLongRound?: boolean;
   /** The TTL that an adapter is given, if it sets another lease. `ttlMs` is then that lease. */
   readonly givenTtlMs?: number;
+  /** The longest lease, if it varies between grants. `ttlMs` is then the shortest. */
+  readonly longestLeaseMs?: number;
   /** Keeps a `Plan` from being passed in its place. */
   readonly measurements?: never;
 }
@@ -55,10 +57,10 @@ export function roundPlanOf(plan: Plan, name: Measurement['name'], lock: LockLim
   const length = { durationMs: phase.windowMs, ...(phase.queueWarmupMs !== undefined && { isLongRound: true }) };
   const own = { ...base, ...phase.settings, fencing: lock.fencing, ...length };
   const givenTtlMs = Math.max(own.ttlMs, lock.leastTtlMs);
-  const ttlMs = leaseMsOf(lock, givenTtlMs);
-  const lease = { ttlMs, ...(ttlMs !== givenTtlMs && { givenTtlMs }) };
+  const lease = leaseFieldsOf(lock, givenTtlMs);
   if (name === 'free') return { ...omit(own, 'rampToHz', 'replay'), ...closedLoop, ...lease, faults: [] };
-  const durationMs = plan.extendsForLease ? withTimeForLease(own.durationMs, givenTtlMs, ttlMs) : own.durationMs;
+  const longestMs = lease.longestLeaseMs ?? lease.ttlMs;
+  const durationMs = plan.extendsForLease ? withTimeForLease(own.durationMs, givenTtlMs, longestMs) : own.durationMs;
   return { ...own, ...lease, durationMs };
 }
 

@@ -11,12 +11,12 @@ function watchedLease() {
 
 describe('a lease', () => {
   it.each([undefined, 0n, 7n])('keeps its values, with the fencing token %s', (fence) => {
-    expect(new Lease('lock', 'token', 1000, 100, fence)).toEqual({
+    expect(new Lease('lock', 'token', 1000, 100, fence)).toMatchObject({
       key: 'lock',
       token: 'token',
       validUntilMs: 1000,
       startedMs: 100,
-      fence,
+      ...(fence !== undefined && { fence }),
       extensions: 0,
       isReleased: false,
     });

@@ -4,6 +4,7 @@ export class Lease implements Grant {
   extensions = 0;
   isReleased = false;
   readonly fence?: bigint;
+  #validUntilMs: number;
   #lost = false;
   #listener: (() => void) | null = null;
   #otherListeners: Set<() => void> | null = null;
@@ -11,12 +12,21 @@ export class Lease implements Grant {
   constructor(
     readonly key: string,
     readonly token: string,
-    public validUntilMs: number,
+    validUntilMs: number,
     /** Time at which the client sent its first command for this lock. */
     readonly startedMs: number,
     fence?: bigint,
   ) {
+    this.#validUntilMs = validUntilMs;
     if (fence !== undefined) this.fence = fence;
+  }
+
+  get validUntilMs(): number {
+    return this.#validUntilMs;
+  }
+
+  set validUntilMs(ms: number) {
+    this.#validUntilMs = ms;
   }
 
   /**

@@ -51,3 +51,14 @@ it('passes the given TTL to a lock with another lease, also when it is extended'
   if (outcome.kind === 'granted') await session.extend?.(outcome.grant, minuteMs);
   expect(ttlsMs).toEqual([2000, 2000]);
 });
+
+it('follows each update of expiresAt, and takes a time in the past for a lost lock', async () => {
+  const handle = { expiresAt: Date.now() + 10 * minuteMs };
+  const session = new ModuleSession({ acquire: () => Promise.resolve(handle), release: () => Promise.resolve() }, env);
+  const outcome = await session.acquire('key', { ttlMs: minuteMs, waitMs: 0, cancel: noCancel });
+  const minutes = [20, 5, -10, -2].map((ahead) => {
+    handle.expiresAt = Date.now() + ahead * minuteMs;
+    return outcome.kind === 'granted' && Math.round((outcome.grant.validUntilMs - nowMs()) / minuteMs);
+  });
+  expect(minutes).toEqual([20, 5, -10, -10]);
+});

@@ -24,7 +24,8 @@ import { monotonicMs } from '../../src/base/client-clock.js';
 import { adapterGuarantees, whyNoLock } from '../../src/user-code/lock-file.js';
 import { hideSecrets } from '../../src/base/passwords.js';
 import { acquireWithRetry, type Try } from '../../src/base/retry.js';
-import { Lease, letGo } from './lease.js';
+import { letGo } from './lease.js';
+import { ModuleLease } from './module-lease.js';
 import { RenewedLeases } from './renewed-leases.js';
 import { lockServersAt } from '../../src/backends/registry.js';
 
@@ -123,22 +124,6 @@ function handlesOf(lock: JobLock): HandleLock {
   };
 }
 
-class ModuleLease extends Lease {
-  isAssumed = false;
-  givenTtlMs: number | undefined;
-
-  constructor(
-    key: string,
-    token: string,
-    validUntilMs: number,
-    startMs: number,
-    readonly lock: unknown,
-    fence?: bigint,
-  ) {
-    super(key, token, validUntilMs, startMs, fence);
-  }
-}
-
 export class ModuleSession implements AdapterSession {
   readonly extend?: (grant: Grant, ttlMs: number) => Promise<ExtendOutcome>;
   readonly signalProcesses?: NonNullable<AdapterSession['signalProcesses']>;
@@ -152,7 +137,7 @@ export class ModuleSession implements AdapterSession {
     private readonly lock: HandleLock | ProgramLock,
     private readonly env: AdapterEnv,
     clientOptions: Readonly<Record<string, unknown>> = {},
-    /** Tracks when a self-renewing lease ends. Missing if the lock does not extend its lease by itself. */
+    /** Tracks when a lease ends. Missing unless the lock extends its lease by itself, or its lease varies. */
     private readonly leases?: RenewedLeases,
   ) {
     this.clientOptions = clientOptions;
@@ -177,19 +162,18 @@ export class ModuleSession implements AdapterSession {
       }
       if (!lock) return { kind: 'refused', why: 'busy' };
       const decidedMs = this.env.nowMs();
-      const { expiresAt, fence } = typeof lock === 'object' ? (lock as LockFacts) : {};
+      const { expiresAt, fence } = lock as LockFacts;
       const assumedMs = this.env.hasNoLease === true ? Infinity : leaseEndMs(startMs, decidedMs, request.ttlMs);
       const validUntilMs = typeof expiresAt === 'number' ? monotonicMs(expiresAt) : assumedMs;
       const token = fence === undefined ? undefined : BigInt(fence);
-      const grant = new ModuleLease(key, this.env.token(), validUntilMs, startMs, lock, token);
+      const grant = new ModuleLease(key, this.env.token(), validUntilMs, startMs, token);
+      grant.handle = lock;
+      grant.expiresAt = expiresAt;
       grant.givenTtlMs = request.givenTtlMs;
       grant.isAssumed = typeof expiresAt !== 'number' && this.leases === undefined;
       if (isRenewed(lock))
         lock.onRenewed((untilMs) => {
-          grant.isAssumed = false;
-          const endMs = monotonicMs(untilMs);
-          // A time in the past means "lock lost". Such a message may shorten the lease, but must never extend it.
-          grant.validUntilMs = endMs > this.env.nowMs() ? endMs : Math.min(endMs, grant.validUntilMs);
+          grant.report(untilMs);
           // Calls the holder's `onLost` listeners if the new end of the lease is in the past.
           grant.isOver(this.env.nowMs());
         });
@@ -207,7 +191,7 @@ export class ModuleSession implements AdapterSession {
     this.#held.delete(lease);
     this.leases?.forget(lease);
     try {
-      const answer = await this.#call(this.lock.release(lease.lock));
+      const answer = await this.#call(this.lock.release(lease.handle));
       const isLost = isProgram(this.lock) ? (answer as { lost: boolean }).lost : isOver;
       return { kind: isLost ? 'lost' : 'released' };
     } catch (error) {
@@ -219,7 +203,7 @@ export class ModuleSession implements AdapterSession {
     const startMs = this.env.nowMs();
     let isExtended: unknown;
     try {
-      isExtended = await this.#call(this.lock.extend!(lease.lock, lease.givenTtlMs ?? ttlMs));
+      isExtended = await this.#call(this.lock.extend!(lease.handle, lease.givenTtlMs ?? ttlMs));
     } catch (error) {
       this.env.onFailure?.('extend', failureOf(error));
       return { kind: 'unknown' };
@@ -231,6 +215,10 @@ export class ModuleSession implements AdapterSession {
     lease.validUntilMs = startMs + ttlMs;
     lease.isAssumed = false;
     return { kind: 'extended', validUntilMs: lease.validUntilMs };
+  }
+
+  async leaseLeftMs(key: string): Promise<number> {
+    return (await this.leases?.leftMs(key)) ?? 0;
   }
 
   loseLocks(): void {

@@ -186,7 +186,7 @@ function newFaultRun(
     topology: strategy.topology,
     claims: strategy.claims,
     ttlMs: plan.ttlMs,
-    lease: servers.leaseFor(plan.ttlMs),
+    lease: servers.leaseFor(plan.longestLeaseMs ?? plan.ttlMs),
     persistence: persistenceOf(strategy.backend, plan.persistence),
     keyPrefix: plan.keyPrefix,
     keyParts: strategy.keyParts ?? [strategy.redisKeys.prefix ?? '', ''],

@@ -137,7 +137,7 @@ function historyFactsOf(
     disturbances: [...measured.disturbances, ...afterRun.disturbances],
     doubts: [...afterRun.doubts, ...missingCommands(spec, nodeFailures)],
     standstillMs: measured.standstillMs,
-    longestLeaseMs: spec.servers.leaseFor(spec.plan.ttlMs).longestMs,
+    longestLeaseMs: spec.servers.leaseFor(spec.plan.longestLeaseMs ?? spec.plan.ttlMs).longestMs,
     faults: [],
   };
 }

@@ -12,6 +12,7 @@ import { killWorkers, startWorkers, type StartedWorker } from '../worker/start-w
 import { testApps, type AppTests } from './app-tests.js';
 import type { Rounds } from './conclude.js';
 import { allRoundsOf, noRounds } from './lock-rounds.js';
+import { withGrantedLeases } from './granted-lease.js';
 import { refuseOpenQuestions } from './open-questions.js';
 import type { Run } from './open-run.js';
 import { testOwnLocks, withTest, type LockTests } from './own-locks.js';
@@ -108,10 +109,12 @@ export function testLocks({ context, options }: Run, { locks }: StartedGroup, kn
 /** Prints the lease of an adapter if it is not the TTL that the first lines have announced. */
 function announceLease(plan: Plan, strategy: StrategyPlan, observer: Observer): void {
   const phase = plan.measurements.findLast(({ name }) => name !== 'late') ?? plan.measurements[0];
-  const { ttlMs, givenTtlMs, durationMs } = roundPlanOf(plan, phase.name, strategy);
+  const { ttlMs, givenTtlMs, longestLeaseMs, durationMs } = roundPlanOf(plan, phase.name, strategy);
   if (givenTtlMs === undefined) return;
   const longer = durationMs > phase.windowMs ? `, so the measurement takes ${formatSettingMs(durationMs)}` : '';
-  observer.event?.(`${strategy.label}: uses its ${ownLeaseText(strategy, ttlMs)} instead of the TTL${longer}`);
+  observer.event?.(
+    `${strategy.label}: uses its ${ownLeaseText(strategy, ttlMs, longestLeaseMs)} instead of the TTL${longer}`,
+  );
 }
 
 /** Searches the user's own locks for bugs, and adds what the workers must know about each lock to its settings. */
@@ -124,7 +127,8 @@ export async function prepareLocks(
   const { plan, observer, signal, store } = context;
   signal.throwIfAborted();
   const prepared = await subject.prepare(group.locks[0], group.servers);
-  const lockTests = options.searches === false ? earlier.lockTests : await testLocks(run, group, earlier.lockTests);
+  const tests = options.searches === false ? earlier.lockTests : await testLocks(run, group, earlier.lockTests);
+  const lockTests = await withGrantedLeases(run, group.locks, tests);
   const earlyEnd = plan.abortOnFail ? await import('./early-end.js') : null;
   const locks = group.locks.map((lock) => {
     const strategy = { ...withTest(lock.strategy, lockTests), ...prepared };

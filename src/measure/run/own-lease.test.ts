@@ -5,7 +5,7 @@ import { openCatalogue } from '../../plan/catalogue.js';
 import type { RawOptions } from '../../plan/options.js';
 import { resolvePlan } from '../../plan/resolve.js';
 import { restorePlan } from '../../plan/stored-plan.js';
-import { leaseMsOf } from '../../rules/own-lease.js';
+import { grantedLeaseOf, leaseMsOf } from '../../rules/own-lease.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 import { eventTestsOf } from '../../scorecard/tests.js';
 import { simulate } from '../../verify/virtual-time/simulate.js';
@@ -18,17 +18,17 @@ import { recordedRounds } from './round-spec.js';
 const files = lockFiles();
 afterAll(files.remove);
 
-/** The variable LEASE computes the lease from `ttlMs`. */
+/** The variable LEASE computes the lease from `ttlMs` and `key`. */
 const strategy = files.file(
   'leased.mjs',
   `import Redis from 'ioredis';
-  const leaseOf = new Function('ttlMs', 'return ' + process.env.LEASE);
+  const leaseOf = new Function('ttlMs', 'key', 'return ' + process.env.LEASE);
   export default ({ urls }) => {
     const redis = new Redis(urls[0], { commandTimeout: 1000, db: 1 }).on('error', () => {});
     return {
       async acquire(key, ttlMs) {
         const token = crypto.randomUUID();
-        return (await redis.set(key, token, 'PX', leaseOf(ttlMs), 'NX')) === 'OK' && { key, token };
+        return (await redis.set(key, token, 'PX', leaseOf(ttlMs, key), 'NX')) === 'OK' && { key, token };
       },
       release: ({ key, token }) =>
         redis.eval("return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])", 1, key, token),
@@ -54,6 +54,7 @@ describe('the lease of an adapter', () => {
     expect(test?.leases?.map(({ ms }) => ms)).toEqual(expected);
     expect(test).toMatchObject({
       database: 1,
+      showsLease: true,
       untested: [],
       coverage: { singles: [0, 0], leftOut: expect.not.arrayContaining(['waiter']) },
     });
@@ -106,6 +107,62 @@ describe('the lease of an adapter', () => {
     });
     const tests = eventTestsOf(strategy, { faults: catalogue.faults, resolve, trials: 1 });
     expect(tests.find(({ event }) => event === 'holder crashes')?.command).toContain('--duration 24s');
+  });
+});
+
+describe("the lease of the run's own grants", () => {
+  const quick = (ms: number) => ({ leastMs: ms - 2, mostMs: ms + 1 });
+
+  it.each([
+    ['the TTL', [quick(2000), quick(2000)], { ms: 2000 }],
+    ['another constant lease', [quick(12_000), { leastMs: 11_200, mostMs: 12_900 }], { ms: 12_000 }],
+    ['the TTL behind a slow network', [{ leastMs: 1700, mostMs: 2100 }], { ms: 2000 }],
+    ['the tested lease behind a slow network', [{ leastMs: 2600, mostMs: 3050 }], { ms: 3000 }],
+    ['a range', [quick(4000), quick(3080), quick(5920)], { ms: 3000, longestMs: 6000 }],
+    ['a range from the TTL', [quick(2000), quick(2290)], { ms: 2000, longestMs: 2300 }],
+    ['unknown without readings', [], null],
+    ['no lease if seconds were taken for ms', [quick(2)], null],
+    ['no lease if ms were taken for seconds', [quick(2_000_000)], null],
+  ])('is %s', (_, readings, expected) => {
+    expect(grantedLeaseOf(readings, 2000, 3000)).toEqual(expected && { ttlMs: 2000, ...expected });
+  });
+
+  it('gives a round the shortest lease, and the time for the longest', () => {
+    const plan = planOf({ fault: 'crash-holder' });
+    const lock = tested(plan, [{ ttlMs: 2000, ms: 3000, longestMs: 6000 }]);
+    const round = { ttlMs: 3000, givenTtlMs: 2000, longestLeaseMs: 6000, durationMs: 18_000 };
+    expect(roundPlanOf(plan, 'chosen', lock)).toMatchObject(round);
+    expect([lock.leaseKey, tested(plan, fixed(3000)).leaseKey]).toEqual([['', ''], undefined]);
+  });
+
+  const probed: LockTest = { ...flawless, showsLease: true, database: 1 };
+  const measure = async (lease: string, options: RawOptions, test = probed) => {
+    const given = { strategy, env: `LEASE=${lease}`, keys: '2', duration: '200ms', warmup: '0', ...options };
+    return (await files.measure(given, test)).runs[0];
+  };
+
+  it('replaces the lease of the test cases, and covers each key', async () => {
+    const run = await measure("key.endsWith('0')?12000:8000", {}, { ...probed, leases: fixed(3000) });
+    expect(run).toMatchObject({ ttlMs: 8000, givenTtlMs: 2000, longestLeaseMs: 12_000 });
+    expect(run.lockTest?.leases).toEqual([{ ttlMs: 2000, ms: 8000, longestMs: 12_000 }, fixed(3000)[0]]);
+  });
+
+  it('varies if later grants get another one, also behind a slow network', { tags: ['long'] }, async () => {
+    const run = await measure('(globalThis.n=(globalThis.n??0)+1)>8?5000:3000', { keys: '1', latency: '10ms' });
+    expect([run.ttlMs, run.longestLeaseMs]).toEqual([3000, 5000]);
+  });
+
+  it('leaves a lock that follows its TTL as it is', async () => {
+    const run = await measure('ttlMs', {});
+    expect([run.ttlMs, run.givenTtlMs, run.lockTest?.leases]).toEqual([2000, undefined, undefined]);
+  });
+
+  it('lets a crashed holder keep the longest lease', { tags: ['long'] }, async () => {
+    const options = { keys: '1', workers: '2', ttl: '500ms', fault: 'crash-holder', duration: '6s' };
+    // Only the first grant of each worker is short.
+    const run = await measure('(globalThis.hasRun?3500:(globalThis.hasRun=500))', options);
+    expect(run.verdicts.find(({ check }) => check === 'deadlock-freedom')).toMatchObject({ verdict: 'pass' });
+    expect([run.ttlMs, run.longestLeaseMs, run.orphans.count]).toEqual([500, 3500, 1]);
   });
 });
 

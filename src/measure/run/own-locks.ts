@@ -109,7 +109,7 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan
     ...(database && { database }),
     ...(replicaWait && { replicaWait }),
     ...(leases && { leases }),
-    ...(renews ? { leaseKey: keyParts } : {}),
+    ...((renews || leases?.at(0)?.longestMs !== undefined) && { leaseKey: keyParts }),
     ...(hasOnlyOwnRetries({ retry: strategy.retry, lockTest: test }) && { hasOnlyOwnRetries: true }),
   };
 }

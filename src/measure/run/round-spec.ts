@@ -27,6 +27,8 @@ export interface RoundSpec {
   readonly shape: LoadShape;
   /** Maximum number of clients in each worker that ask for locks. Default: all */
   readonly mostContenders?: number;
+  /** Number of keys whose lease the worker reads after the round. Default: none */
+  readonly sampledKeys?: number;
   /** Folder for the recorded lock operations. Null if the operations are not recorded. */
   readonly historyFolder: string | null;
   /** File for the console output of the user's lock code. */

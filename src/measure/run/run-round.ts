@@ -158,7 +158,7 @@ function scheduleOf(
 
 function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProcess | null): WorkerTask[] {
   const { plan, strategy, phase, round, historyFolder, serverLinks, faults, logFile } = spec;
-  const { endsDuringFault, mostContenders } = spec;
+  const { endsDuringFault, mostContenders, sampledKeys } = spec;
   const recorded = replayedRequests(plan);
   return shared.workers.map((_, index) => ({
     index,
@@ -183,5 +183,6 @@ function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProce
     ...(hasFailover(spec) && { probesOwnKeys: true }),
     ...(endsDuringFault && { endsDuringFault }),
     ...(mostContenders !== undefined && { mostContenders }),
+    ...(sampledKeys !== undefined && { sampledKeys }),
   }));
 }

@@ -41,7 +41,7 @@ import { fairnessOf, localHandoffsOf } from './fairness.js';
 import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds.js';
 import { backendsOfApp } from '../../rules/subject.js';
 import { persistenceFor } from '../../backends/open-servers.js';
-import { leaseMsOf } from '../../rules/own-lease.js';
+import { leaseFieldsOf } from '../../rules/own-lease.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 import { sum } from '../../base/sum.js';
 import { worstSoak } from './soak.js';
@@ -76,7 +76,6 @@ export function summarise(
   const waits = waitsOf(plan, timed, histograms);
   const allKeys = { ...account, requests, histograms, incompleteWaits: incompleteWaits(timed, waits.waitCheck) };
   const faults = rounds.flatMap(({ round }) => round.history.faults);
-  const ttlMs = leaseMsOf(strategy, plan.ttlMs);
   // If the lock threw errors, a count of 0 is unreliable, because errors hide why attempts failed. Report null instead.
   const known = (count: number): number | null => (count === 0 && counters.errors > 0 ? null : count);
   return {
@@ -111,8 +110,7 @@ export function summarise(
     fencing: strategy.fencing,
     latencyMs: plan.latencyMs,
     ...placementOf(plan, strategy, shown?.round),
-    ttlMs,
-    ...(ttlMs !== plan.ttlMs && { givenTtlMs: plan.ttlMs }),
+    ...leaseFieldsOf(strategy, plan.ttlMs),
     holdMs: plan.holdMs,
     ...(plan.holdSpread !== undefined && { holdSpread: plan.holdSpread }),
     thinkMs: plan.thinkMs,

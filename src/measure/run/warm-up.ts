@@ -20,12 +20,12 @@ export interface Warmup {
 const openWarmupContenders = 16;
 
 /** Returns a short round in which each client acquires its own key at full speed. */
-function warmupRound(set: WorkerSet, at: number): RoundSpec {
+export function warmupRound(set: WorkerSet, at: number, durationMs = sampleEveryMs): RoundSpec {
   const { plan, shape } = set;
   const { strategy, keyPrefix } = set.locks[at];
   return {
     ...roundBasisOf(set, at),
-    plan: { ...warmupPlanOf(plan, strategy, sampleEveryMs), keyPrefix: `${plan.keyPrefix}${keyPrefix}` },
+    plan: { ...warmupPlanOf(plan, strategy, durationMs), keyPrefix: `${plan.keyPrefix}${keyPrefix}` },
     shape: closed,
     ...(shape.open && { mostContenders: openWarmupContenders }),
     phase: 'free',

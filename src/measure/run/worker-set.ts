@@ -4,7 +4,6 @@
  */
 import { seededRandom, type Random } from '../../base/random.js';
 import { endWorkers, killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
-import type { StartedGroup } from './lock-group.js';
 import type { Run } from './open-run.js';
 import { type BenchmarkContext, type Phase, type RoundSpec } from './round-spec.js';
 import type { RunClock } from './run-clock.js';
@@ -81,7 +80,7 @@ export async function killWorkerSet({ workers }: WorkerSet): Promise<void> {
 /** Yields one set of workers after the other. Each set ends before the next one starts, even if the caller throws. */
 export async function* workerSetsOf(
   { context, clock }: Run,
-  { repeat, firstWorkers }: StartedGroup,
+  { repeat, firstWorkers }: { readonly repeat: number; readonly firstWorkers: WorkerSet['workers'] },
   locks: readonly LockUnderTest[],
 ): AsyncGenerator<WorkerSet> {
   for (let index = 0; index < context.plan.generations && !context.signal.aborted; index += 1) {

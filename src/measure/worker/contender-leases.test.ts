@@ -23,6 +23,11 @@ async function extend(grant: Grant, ttlMs: number): Promise<ExtendOutcome> {
   return { kind: 'extended', validUntilMs };
 }
 
+it('records that a renewal was only assumed', async () => {
+  const { rows } = await runClient({ acquire: grantOf(Object.assign(leaseUntil(300), { isRenewalAssumed: true })) });
+  expect(rows).toMatchObject([{ flags: ['measured', 'assumedRenewal'] }]);
+});
+
 describe('a lease that ends during the work', () => {
   it.each([
     ['auto', 360],

@@ -299,6 +299,7 @@ export class Contender {
     if (this.#wasTooLong(section)) row.flags |= rowFlags.tooLong;
     if (guard.lostMs !== Infinity) row.flags |= rowFlags.lossTold;
     if (grant.isAssumed === true && this.#visit.holdMs < this.context.plan.ttlMs) row.flags |= rowFlags.assumedLease;
+    if (grant.isRenewalAssumed === true) row.flags |= rowFlags.assumedRenewal;
     const leaveNs = this.#log.leaves(grant, guard.untilMs);
     if (recorder !== null) recorder.step(leaveNs, String(key), grant.token, 'leaves');
   }

@@ -23,6 +23,7 @@ import type { KeyRequests } from '../record/key-log.js';
 import type { LoggedRequests } from '../record/request-log.js';
 import type { UnsentRequests } from './open-schedule.js';
 import type { Period } from '../../base/starvation.js';
+import type { LeaseReading } from '../../rules/own-lease.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
 import type { WorkerActivity } from './activity-watch.js';
 
@@ -63,6 +64,8 @@ export interface WorkerTask {
   readonly endsDuringFault?: boolean;
   /** See `RoundSpec.mostContenders`. */
   readonly mostContenders?: number;
+  /** See `RoundSpec.sampledKeys`. */
+  readonly sampledKeys?: number;
   /** True if the worker shows on keys of its own whether its client works. Default: false */
   readonly probesOwnKeys?: boolean;
   /** True for the worker that connects after a failover. Its requests are not measured. Default: false */
@@ -175,6 +178,8 @@ export interface WorkerReport {
   readonly traffic?: readonly TrafficSample[];
   /** The round trips of a free lock. Only the first worker counts them, in its first round. */
   readonly trips?: TripCounts;
+  /** Only in a round with `sampledKeys`. */
+  readonly leases?: readonly LeaseReading[];
   /** Number of updates of the protected data that the clients counted as successful, for each lock. */
   readonly expectedUpdates: readonly number[];
   readonly waits: readonly Wait[];

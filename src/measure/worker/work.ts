@@ -27,6 +27,7 @@ import { watchThread, type ThreadUsage } from './watch.js';
 import { countRoundTrips } from './count-round-trips.js';
 import { sampleTraffic, type TrafficSample } from '../record/traffic.js';
 import { probeOwnKeys } from './own-key-probe.js';
+import { sampleLeases } from './sample-leases.js';
 import { watchKeptHeap } from './kept-heap.js';
 import { sum } from '../../base/sum.js';
 import { threadTimes } from '../../base/thread-times.js';
@@ -170,13 +171,14 @@ export class WorkerRound {
     // Counting round trips needs a free key. So skip it for locks that are not released after the job.
     const counted = isFirstFree &&
       !task.strategy.isKeptAfterJob && { trips: await countRoundTrips(connection, context) };
+    const sampled = task.sampledKeys !== undefined && { leases: await sampleLeases(context, task.sampledKeys) };
     context.resource.close();
     await this.#pacer?.close();
     const end = await context.writer.close();
     endHeapWatch?.(sum(end.kept, ({ length }) => length));
     port.send({
       kind: 'done',
-      report: { ...report, ...counted, ...end, ...this.#saveTrace(end) },
+      report: { ...report, ...counted, ...sampled, ...end, ...this.#saveTrace(end) },
       figures: port.currentCounters(),
     });
   }

@@ -102,6 +102,9 @@ function designText({ run, main }: Incident): string {
   const mayLoseLocks = run.failover !== undefined && run.topology.replicas > 0 && run.claims.toleratesLoss === 0;
   if (isExclusion(main) && mayLoseLocks && faultsBefore(run, main.check).length > 0)
     return 'This lock does not guarantee mutual exclusion in a failover.';
+  const isAssumed = main.evidence.every((one) => one.kind === 'overlap' && one.isRenewalAssumed === true);
+  if (isExclusion(main) && isAssumed && faultsBefore(run, main.check).length > 0)
+    return 'lockbench assumed that the lock kept renewing its lease, but the fault may have stopped that. To make the job stop in time, update expiresAt in the handle after each renewal.';
   return 'The lock should have prevented this.';
 }
 

@@ -66,7 +66,9 @@ export function loadHeadingWith(run: RunResult, faults: readonly string[]): Head
     run.replay?.hasDurations ? `recorded jobs (mean ${formatSettingMs(run.holdMs)})` : `hold ${holdOption(run)}`,
     load.targetHz === null && `think ${formatSettingMs(thinkMs)}`,
     load.shape === 'bursts' && `every ${formatSettingMs(thinkMs)}`,
-    run.givenTtlMs === undefined ? `TTL ${formatSettingMs(ttlMs)}` : ownLeaseText(run.lockTest ?? {}, ttlMs),
+    run.givenTtlMs === undefined
+      ? `TTL ${formatSettingMs(ttlMs)}`
+      : ownLeaseText(run.lockTest ?? {}, ttlMs, run.longestLeaseMs),
     workload !== 'hold' && `workload ${workload}`,
     holder === 'naive' && 'holder naive',
     ...distancesOf(run),

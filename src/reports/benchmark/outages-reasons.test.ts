@@ -74,6 +74,10 @@ describe('the reason for an outage', () => {
       'a: the sentinels needed 3 elections. After an election without a winner, they wait for twice their failover-timeout, which is at least 2s here and 3min by default.',
     ],
     [down(crashed), 'a: a crashed holder keeps the lock until its TTL of 2s expires.'],
+    [
+      down({ ...crashed, givenTtlMs: 1000, longestLeaseMs: 6000 }),
+      'a: a crashed holder keeps the lock until its own lease of 2s to 6s expires.',
+    ],
     [down({ ...crashed, claims: { ...claims, expires: false } })],
     [down({ ...crashed, claims: { ...claims, lease: 'session' } })],
     [down(replicated, { effective: false })],

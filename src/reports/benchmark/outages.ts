@@ -5,6 +5,7 @@ import { failureTimerOf, type FailureTimer } from '../../backends/registry.js';
 import { formatCount, formatMs, formatSettingMs, noFigure } from '../../base/units.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { takesDown } from '../../verify/checks/shared/servers-down.js';
+import { ownLeaseText } from '../../rules/lease-text.js';
 import { tooFarServers } from '../../rules/zones.js';
 import { longestOutage, withOutagesOf } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
@@ -77,8 +78,10 @@ function outageReasons(run: RunResult): readonly string[] {
     reasons.push(
       `the sentinels needed ${elections} elections. After an election without a winner, they wait for twice their failover-timeout, which is at least 2s here and 3min by default`,
     );
+  const ownLease = ownLeaseText(run.lockTest ?? {}, run.ttlMs, run.longestLeaseMs);
+  const lease = run.givenTtlMs === undefined ? `TTL of ${formatSettingMs(run.ttlMs)}` : ownLease;
   if (run.orphans.count > 0 && claims.expires && claims.lease === undefined)
-    reasons.push(`a crashed holder keeps the lock until its TTL of ${formatSettingMs(run.ttlMs)} expires`);
+    reasons.push(`a crashed holder keeps the lock until its ${lease} expires`);
   if (run.orphans.count > 0 && !claims.expires && claims.lease === undefined && run.keys > 1)
     reasons.push('the key of a crashed holder stays locked, because this lock never expires');
   return reasons;

@@ -358,6 +358,15 @@ describe('two holders in a failover', () => {
   });
 });
 
+it.each([
+  [true, [fault({ name: 'cut', startedMs: 0 })], 'lockbench assumed'],
+  [true, [], 'should have prevented'],
+  [false, [fault({ name: 'cut', startedMs: 0 })], 'should have prevented'],
+])('names an assumed renewal (%s) only after a fault', (isAssumed, faults, text) => {
+  const verdicts = [seen(twice, isAssumed ? { ...overlap, isRenewalAssumed: true } : overlap)];
+  expect(textsOf('Design', { faults, verdicts })).toEqual([expect.stringContaining(text)]);
+});
+
 it('counts the evidence that it does not print', () => {
   const keys = Array.from({ length: 1012 }, (_, key) => `key ${key}`);
   const [diagnostic] = diagnosticsOf(run('a', { verdicts: [failed('lost-updates', 1012, keys)] }));

@@ -45,7 +45,7 @@ export function factText(finding: LockFinding): string | null {
     'long-lease': `if a holder crashes, its lock stays held for more than ${time}, although the TTL is shorter`,
     'no-renewal': 'the lease is never renewed, so a job that runs longer than the TTL loses the lock',
     'fixed-renewal': `the lease is renewed every ${time} regardless of the TTL, so the test cases use a longer TTL`,
-    'fixed-lease': `the lock ignores the TTL. It expires after ${time}, so the test cases use that lease`,
+    'fixed-lease': `the lock does not always use the TTL that it is given. In the test cases, its lease is ${time}`,
     'longer-ttl': `with a TTL of 1s, the lock expires only after ${time}, so the test cases use that time as their TTL`,
     'session-lock': 'it uses a session-level lock, which breaks behind a transaction-mode pooler such as PgBouncer',
     'no-stories': `tested on the wall clock, with fewer test cases, because ${finding.reason}`,

@@ -30,6 +30,18 @@ describe('the check with recorded times', () => {
     });
   });
 
+  it.each([
+    [rowFlags.assumedRenewal, true],
+    [0, undefined],
+  ])('says whether a renewal of the broken lease was assumed', (flags, expected) => {
+    const history = historyOf([
+      { ...oneGrant[0], flags },
+      { contender: 2, enter: 5, leave: 8, validUntil: 100 },
+    ]);
+    const evidence = verdictOf(mutualExclusion, history)?.evidence;
+    expect(evidence?.map((one) => one.kind === 'overlap' && one.isRenewalAssumed)).toEqual([expected]);
+  });
+
   it('counts all broken leases, shows the first four, and draws the first one', () => {
     const grants = Array.from({ length: 20 }, (_, round) => 1000 * round).flatMap((ms) => [
       { key: 3, contender: 1, enter: ms, leave: ms + 70, validUntil: ms + 80 },

@@ -2,7 +2,7 @@
  * Checks that a lock is never granted while another contender still has a valid lease. If several contenders get the
  * lock during the same lease, this counts as one violation.
  */
-import type { Check, CheckContext, History, OverlapEvidence } from '../../contract/index.js';
+import { rowFlags, type Check, type CheckContext, type History, type OverlapEvidence } from '../../contract/index.js';
 import { overlapDiagram } from './shared/diagram.js';
 import { OverlapSweep, releasedNs, type BrokenLease } from './shared/overlaps.js';
 import { diagramSourceOf, findWrongRelease } from './shared/diagram-source.js';
@@ -43,6 +43,7 @@ function evidenceOf(history: History, context: CheckContext, broken: BrokenLease
     entering: context.contenderNames(entering.contender),
     inside: context.contenderNames(inside.contender),
     leaseLeftMs: spanMs(entering.enterNs, inside.validUntilNs),
+    ...((inside.flags & rowFlags.assumedRenewal) !== 0 && { isRenewalAssumed: true }),
     moreEntered: entered - 1,
     wrongReleaser:
       releasedBy === null

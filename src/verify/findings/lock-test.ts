@@ -95,6 +95,7 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     ...(learned.leases && { leases: learned.leases }),
     ...(Number(learned.database) > 0 && { database: Number(learned.database) }),
     keyParts: keyParts && shownNames(keyParts),
+    ...(keyParts !== null && facts.showsLease && { showsLease: true }),
     standingSuffixes: shownNames(standingSuffixes),
     usedServers,
   };

@@ -3,7 +3,7 @@
  * timing of all later test cases is based on these facts.
  */
 import { defaultTtlMs, type LockFinding, type LockTest, type OwnLease } from '../../contract/index.js';
-import { isSameLease } from '../../rules/own-lease.js';
+import { isSameLease, roundedLease, shortestOwnLeaseMs } from '../../rules/own-lease.js';
 import { deadMinorityNotes } from './dead-minority.js';
 import { lowExtensionLimit, type RunJob } from './extension-limit.js';
 import { longMs } from './faults.js';
@@ -63,8 +63,6 @@ export interface Learned extends Required<Pick<LockTest, 'keyParts' | 'standingS
 export const listedAfterMs = { held: 0, left: 150 } as const;
 const probeJobMs = 100;
 const usualTtlMs = 1_000;
-/** The jobs of the test cases do not fit into a shorter lease than this, in ms. Such a lease is reported as a bug. */
-const shortestOwnLeaseMs = 500;
 /** If a lock renews too rarely for the test's TTL, the TTL is increased, but only for renewal intervals below this. */
 const rareMs = 60_000;
 /** Real-time tests skip the test cases that wait for a lease to expire if the lease is longer than this, in ms. */
@@ -235,9 +233,6 @@ export async function learn(given: Prober, shape: LockShape, runTtlMs = defaultT
     leases,
   };
 }
-
-/** Removes the jitter of a measurement, as in a remaining lease of 9,997 ms. */
-const roundedLease = (ms: number): number => (ms < 1000 ? 50 * Math.round(ms / 50) : 100 * Math.round(ms / 100));
 
 /** Measures the lease for each TTL, until one is too long to wait for. Undefined if each lease is its TTL. */
 async function ownLeases(
