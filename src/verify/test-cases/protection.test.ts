@@ -57,8 +57,11 @@ describe('probeProtection', () => {
       'p1@0+300000:extends-early,p2@rival',
       'p1@0+3000:extends-early,p2@rival,lose-lock@p1.2',
     ],
-  ] as const)('runs two test cases for a sound lock in %s time', async (time, facts, ...texts) => {
-    expect((await probe([whole], [stopped(250)], facts, time)).texts).toEqual(texts.map((text) => `ttl=1000,${text}`));
+  ] as const)('runs two test cases for a sound lock in %s time', async (time, facts, calm, robbed) => {
+    expect((await probe([whole], [stopped(250)], facts, time)).texts).toEqual([
+      `ttl=1000,${calm}`,
+      `ttl=1000,${robbed}`,
+    ]);
   });
 
   it.each([
