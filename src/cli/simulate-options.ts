@@ -1,6 +1,7 @@
 /** Validates the options of `lockbench simulate` and of the API function `simulate()`. */
 import { LockbenchError, type Simulation, type StrategyPlan } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
+import { silent, type Observer } from '../base/observer.js';
 import { freshSeed } from '../base/random.js';
 import type { PlanLoad } from '../measure/run/contention.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -21,13 +22,16 @@ import { parsedOption, testCaseCountOf } from './args.js';
 
 export type SimulationPlan = Omit<SimulationRequest, 'signal' | 'onPhase'> & { readonly isRealTime?: true };
 
-export async function runSimulation(request: SimulationPlan & SimulationRequest): Promise<Simulation> {
+export async function runSimulation(
+  request: SimulationPlan & SimulationRequest,
+  observer: Pick<Observer, 'phase'> = silent,
+): Promise<Simulation> {
   if (request.isRealTime !== true) return (await simulate(request)).simulation;
   const [{ simulateInRealTime }, { contentionTest, withContention }] = await Promise.all([
     import('../verify/own-lock/real-simulation.js'),
     import('../measure/run/contention.js'),
   ]);
-  const contend = contentionTest(planLoad, defaultValues, request.signal, request.onPhase);
+  const contend = contentionTest(planLoad, defaultValues, request.signal, observer);
   return withContention(await simulateInRealTime(request, defaultValues), request, contend);
 }
 

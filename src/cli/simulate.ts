@@ -41,11 +41,14 @@ export const prepareSimulation: PrepareCommand = async (args) => {
             ? realTimePhase
             : 'injecting faults on a simulated clock';
       progress.phase(`${strategy.label}: ${what}${forMs === undefined ? '' : ` for ${formatSettingMs(forMs)}`}`);
-      const simulation = await runSimulation({
-        ...plan,
-        signal: interruption.signal,
-        onPhase: (text) => progress.phase(`${strategy.label}: ${text}`),
-      }).catch(async (error: unknown) => {
+      const simulation = await runSimulation(
+        {
+          ...plan,
+          signal: interruption.signal,
+          onPhase: (text) => progress.phase(`${strategy.label}: ${text}`),
+        },
+        progress,
+      ).catch(async (error: unknown) => {
         throw plan.isRealTime === true ? error : await withEnvHint(error, strategy, true);
       });
       progress.end();

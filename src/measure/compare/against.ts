@@ -115,7 +115,7 @@ export async function compareAgainst(plan: AgainstPlan, options: LockOptions): P
   for (const part of isOpen ? parts : [])
     if (!signal.aborted && !lockComparison(evaluated).checks.some(({ state }) => state === 'worse'))
       realTime.push(await realTimePart(part, limits, { ...options, out: store.where }));
-  const contend = contentionTest(options.planLoad, plan.servers, signal, (text) => observer.phase(text));
+  const contend = contentionTest(options.planLoad, plan.servers, signal, observer);
   evaluated.exact = await withTimedRaces(exact, realTime, before, contend);
   const { answer, exitCode } = lockComparison({ ...evaluated, partial: signal.aborted });
   const document: AgainstDocument = {
@@ -180,7 +180,7 @@ async function exactPart(plan: AgainstPlan, options: LockOptions): Promise<Searc
   ];
   const [now, before = null] = await withAllCosts(locks, plan, options);
   const compared = await comparedVersions(before, now, mixing.value, plan, signal);
-  const contend = contentionTest(options.planLoad, plan.servers, signal, (text) => observer.phase(text));
+  const contend = contentionTest(options.planLoad, plan.servers, signal, observer);
   const exact = {
     ...(await exactWithRaces(compared, before, now, contend)),
     ...(failure && { baselineFailure: { hint: failure.hint } }),

@@ -98,7 +98,7 @@ export async function runExperiment(plan: ComparePlan, options: ExperimentOption
           plan,
           searchOnOwnServers(plan, beating, signal),
           signal,
-          contentionTest(bugSearchLoad, plan, signal, beating.phase),
+          contentionTest(bugSearchLoad, plan, signal, beating),
         ),
       )
     : null;
@@ -153,7 +153,8 @@ async function onServers(
   warn: (text: string) => void,
 ): Promise<Ended> {
   const isExternal = (options.external ?? plan.external)[plan.candidate.backend] !== undefined;
-  if (options.bugSearchLoad !== undefined && hasBugCheck(plan) && !isExternal) await requireSimulation(plan.candidate, plan);
+  if (options.bugSearchLoad !== undefined && hasBugCheck(plan) && !isExternal)
+    await requireSimulation(plan.candidate, plan);
   const { servers: kind, image, persistence } = plan;
   await using hosts = new ServerHosts({
     kind,

@@ -30,7 +30,10 @@ it.each<[string, LockTest | string, LockTest | string, LockFinding[], LockFindin
     searched.push(label);
     return label === 'old' ? before : now;
   };
-  const bugs = await checkBugs({ baseline, candidate }, search, new AbortController().signal, async () => ({ acquires: 100, violations: 0 }));
+  const bugs = await checkBugs({ baseline, candidate }, search, new AbortController().signal, async () => ({
+    acquires: 100,
+    violations: 0,
+  }));
   expect(bugs).toEqual({ newMistakes, oldMistakes, whyUndecided: isDecided ? null : expect.any(String) });
   expect(searched.join()).toBe(order);
 });

@@ -1,4 +1,5 @@
 import { afterAll, expect, it } from 'vitest';
+import { silent } from '../../base/observer.js';
 import { planLoad } from '../../cli/simulate-options.js';
 import type { LockTest } from '../../contract/index.js';
 import { contentionTest, type Contention } from './contention.js';
@@ -23,7 +24,7 @@ export default {
   close: () => redis.quit(),
 };`;
   const plan = await planOf({ strategy: files.file(`${name}.mjs`, source), env: 'REDIS_URL' });
-  return contentionTest(planLoad, plan, signal)({ ...test, strategy: plan.strategies[0] }, 0.5);
+  return contentionTest(planLoad, plan, signal, silent)({ ...test, strategy: plan.strategies[0] }, 0.5);
 }
 
 const racy = `if (await redis.get(key)) return null;

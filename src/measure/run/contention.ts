@@ -3,6 +3,7 @@
  * inside one of them, such as in an SQL statement with a subquery.
  */
 import { rm } from 'node:fs/promises';
+import type { Observer } from '../../base/observer.js';
 import { newProcessFolder } from '../../base/temp-folder.js';
 import { formatCount, formatSettingMs } from '../../base/units.js';
 import { countOf } from '../../base/words.js';
@@ -105,12 +106,12 @@ export function contentionTest(
   planLoad: PlanLoad,
   { servers, image }: Pick<Plan, 'servers' | 'image'>,
   signal: AbortSignal,
-  onPhase?: (text: string) => void,
+  observer: Pick<Observer, 'phase'>,
 ): Contend {
   return async (lock, times = 1) => {
     const options = { ...load, isolate: 'process', duration: formatSettingMs(times * usualMs) };
     const plan = { ...(await planLoad(options)), servers: servers === 'external' ? 'auto' : servers, image } as const;
-    onPhase?.(`testing ${options.duration} of real contention`);
+    observer.phase(`${lock.strategy.label}: testing ${options.duration} of real contention`);
     let result = await measure(plan, lock, signal);
     if (result.acquires === 0 && !signal.aborted) result = await measure(plan, lock, signal);
     return result.violations === 0 ? result : { ...result, finding: findingOf(lock.strategy, result, options) };
