@@ -2,7 +2,7 @@
  * Decides which costs of a lock, such as round trips or bytes sent, differ between two versions. Small differences are
  * ignored, because they can be random.
  */
-import { pooledInterval } from '../../base/statistics.js';
+import { median, pooledInterval } from '../../base/statistics.js';
 import type { CostChange } from '../../contract/baseline.js';
 import {
   costKinds,
@@ -50,10 +50,12 @@ function isAbove(high: readonly number[], low: readonly number[], name: CostName
  * would be apart by chance once in 20 times.
  */
 function isApart(high: readonly number[], low: readonly number[], name: CostName): boolean {
-  // A few seeds can have the same number of failures by chance, so some spread is always assumed.
-  const leastDeviation = costKinds[name].by / 2;
-  const clustersOf = (seeds: readonly number[]): number[][] => seeds.map((value) => [value]);
-  const [upper, lower] = [high, low].map((seeds) => pooledInterval(clustersOf(seeds), leastDeviation, 3));
+  const [upper, lower] = [high, low].map((seeds) => {
+    // A few seeds can agree by chance, so assume a spread of at least half a point for failures, and 10 % for waits.
+    const leastDeviation = name === 'replay.failed' ? 0.005 : 0.1 * median(seeds);
+    const clusters = seeds.map((value) => [value]);
+    return pooledInterval(clusters, leastDeviation, 3);
+  });
   return upper !== null && lower !== null && upper.low > lower.high;
 }
 

@@ -28,11 +28,17 @@ describe('a rise', () => {
     ['below the limit', waits([60, 70, 80]), ['same', 'same'], false],
     ['far beyond the spread', waits([150, 160, 170]), ['same', 'worse'], false],
     ['of all three seeds, but within their spread', waits([72, 88, 104]), ['same', 'inconclusive'], true],
+    ['by half, in seeds that happen to agree', waits([90, 91, 92]), ['same', 'inconclusive'], true],
     ['of the same few failures', waits([55, 61, 67], [0.017, 0.017, 0.017]), ['inconclusive', 'same'], true],
     ['of many failures', waits([55, 61, 67], [0.03, 0.03, 0.03]), ['worse', 'same'], false],
     ['that is clear, alongside an unclear one', waits([150, 160, 170], [0, 0, 0.05]), ['inconclusive', 'worse'], false],
   ])('%s', (_, now, states, needsMore) => {
     expect([statesOf(main, now), needsMoreSeeds(main, now, [])]).toEqual([states, needsMore]);
+  });
+
+  it('of a quarter fails if eight seeds agree', () => {
+    const [before, now] = [40, 50].map((ms) => waits(Array.from({ length: 8 }, () => ms)));
+    expect(statesOf(before, now)).toEqual(['same', 'worse']);
   });
 
   it('needs no more seeds if it is accepted, or is a fall', () => {
@@ -142,8 +148,8 @@ describe('on the simulated clock', () => {
   });
 
   it('adds seeds until they confirm a rise, and sees a job that outlasts its lease', { timeout: 180_000 }, async () => {
-    // With the spread that is always assumed, three seeds cannot confirm a rise of 2 ms, but eight can.
-    const [before, now] = await replayOf(['1,a,1100', '2000,a,20'], { LEASE: '1000', DELAY: '2' }, { DELAY: '4' });
+    // With the spread that is always assumed, three seeds cannot confirm a rise of 40 %, but eight can.
+    const [before, now] = await replayOf(['1,a,1100', '2000,a,20'], { LEASE: '1000', DELAY: '10' }, { DELAY: '14' });
     expect([before, now].map(({ values }) => values['replay.wait.mean']?.length)).toEqual([8, 8]);
     expect(new Set(now.values['replay.wait.mean']).size).toBeGreaterThan(4);
     expect(costChanges(before, now, []).find(({ name }) => name === 'replay.wait.mean')?.verdict).toBe('worse');

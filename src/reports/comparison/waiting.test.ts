@@ -106,8 +106,8 @@ describe('a replay', () => {
   const main = replayed(0.03, [20, 21, 22]);
 
   it.each([
-    ['a mean wait that is a quarter longer', replayed(0.03, [26, 27, 28]), 4, { 'replay.wait.mean': 'worse' }],
-    ['a rise within the spread', replayed(0.03, [24, 27, 30]), 0, { 'replay.wait.mean': 'inconclusive' }],
+    ['a mean wait that is twice as long', replayed(0.03, [41, 42, 43]), 4, { 'replay.wait.mean': 'worse' }],
+    ['a rise within the spread', replayed(0.03, [26, 27, 28]), 0, { 'replay.wait.mean': 'inconclusive' }],
     ['a smaller rise', replayed(0.039, [25, 26, 27]), 0, {}],
     ['a rise in one seed', replayed(0.03, [20, 21, 60]), 0, { 'replay.wait.mean': 'inconclusive' }],
     ['more failures with shorter waits', replayed(0.06, [2, 2, 2]), 4, { 'replay.failed': 'worse' }],
