@@ -13,7 +13,7 @@ import type { NodeEndpoint } from '../servers/endpoint.js';
 import { isInKnownClient, onClientCommands } from '../user-code/client-commands.js';
 import { addressOf, protocolOf, watchConnections, type Connected } from '../user-code/connections.js';
 import { callerIn } from '../user-code/generic-wrapper.js';
-import { followsLoading, keepTracing, runAs } from '../user-code/guard/actor.js';
+import { followsLoading, runAs } from '../user-code/guard/actor.js';
 import { around } from '../user-code/guard/around.js';
 import { wrapLoading } from '../user-code/lock-file.js';
 import { currentPermission } from '../user-code/permission.js';
@@ -110,7 +110,7 @@ class StartupGuard {
   async #untilQuiet(): Promise<void> {
     const limitMs = nowMs() + quietLimitMs;
     do {
-      if (nowMs() > limitMs) return keepTracing();
+      if (nowMs() > limitMs) return;
       await delay(quietMs);
     } while (this.#waiting.size > 0 || nowMs() < this.#activeMs + quietMs);
   }

@@ -9,7 +9,7 @@ import { latestImport, resolve, resolved } from './resolve-hook.js';
 import { enterRevision } from './revision-folder.js';
 import { thrownOf } from './app-errors.js';
 import { ExitCall } from './user-code.js';
-import { runAs, watchNewFile } from './guard/actor.js';
+import { runAs } from './guard/actor.js';
 import { guardUserCode } from './guard/background-work.js';
 import { isLoaderError, loadersFor, type Loader } from './typescript.js';
 import { isShared, unshareThrowers } from './unshared-packages.js';
@@ -50,7 +50,6 @@ export function importFile(
     const isFirst = !latestUrls.has(file);
     const isMixed = isFirst && !needsLoader && !hasLoader && (await importsTypeScript(file));
     if ((needsLoader || isMixed) && !hasLoader) await nextLoader(file);
-    if (isFirst) watchNewFile();
     // Node has cached the modules that it has read without the loader, so they need new URLs.
     if (isMixed) latestUrls.set(file, pathToFileURL(file).href);
     const module = await (isNew && loadedFiles.has(file)

@@ -3,11 +3,15 @@
  * remembers the work that has created it. Code that cannot be traced to anything that the user has named is background
  * work.
  */
-import { AsyncResource, createHook, executionAsyncResource } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource, createHook, executionAsyncResource } from 'node:async_hooks';
 import { subscribe } from 'node:diagnostics_channel';
+import { syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
+import timers from 'node:timers';
 import { nowMs } from '../../base/clock.js';
 import { isCompiling } from '../connections.js';
 import { ownFilesIn, packagesIn, placeIn, stackHere } from '../user-code.js';
+import { around } from './around.js';
 
 /** `named` is the import of the user's file, a call of a lock, or a call, job or `check` of an application test. */
 export type Actor = 'lockbench' | 'setup' | 'named' | 'background';
@@ -51,15 +55,17 @@ const compilers = /^(tsx|jiti|ts-node|@babel\/register|@swc-node\/register|v8-co
 const interceptors =
   /\/(user-code\/(guard\/|connections\.|user-code\.)|virtual-time\/|calls\/app\/|lock-traffic\.|startup-writes\.|client-commands\.)/;
 const deepStack = 200;
-const realTimeout = setTimeout;
 const mark = Symbol('lockbench work');
 const background: Origin = { kind: 'background', endedMs: -Infinity };
 
 let app: AppState | null = null;
-let [isTracing, hasTimers] = [false, false];
 let latestSetup: Work | undefined;
 
-export const currentWork = (): Work | undefined => (executionAsyncResource() as Marked)[mark];
+/** Carries the work of a lock. Unlike `hook`, it does not slow down the promises of the lock's calls. */
+const context = new AsyncLocalStorage<Work>();
+
+export const currentWork = (): Work | undefined =>
+  app === null ? context.getStore() : (executionAsyncResource() as Marked)[mark];
 const isRunning = (work?: Work): boolean => work?.origin.endedMs === Infinity;
 
 /** Returns whether the app or a library has set the timer of this stack, and not a database client or Node.js. */
@@ -70,10 +76,8 @@ export function isAppTimer(stack: Error): boolean {
     : !clients.test(library);
 }
 
-function workOfTimer({ origin, isOfLoading = origin.isLoading === true }: Work, timer: Marked): Work {
-  hasTimers ||= isAppTimer(stackHere());
-  const isSchedule = (): boolean =>
-    timer._repeat != null || packagesIn(stackHere()).some((name) => /cron|schedule/.test(name));
+function workOfTimer({ origin, isOfLoading = origin.isLoading === true }: Work, isRepeated: boolean): Work {
+  const isSchedule = (): boolean => isRepeated || packagesIn(stackHere()).some((name) => /cron|schedule/.test(name));
   return {
     origin: origin.kind === 'load' || (origin.kind === 'setup' && isSchedule()) ? background : origin,
     isTimer: true,
@@ -81,11 +85,34 @@ function workOfTimer({ origin, isOfLoading = origin.isLoading === true }: Work, 
   };
 }
 
+/** Creates or restarts a timer, so that its callback counts as the work of a timer. */
+export function asTimer<T>(isRepeated: boolean, create: () => T): T {
+  const work = context.getStore();
+  return work === undefined ? create() : context.run(workOfTimer(work, isRepeated), create);
+}
+
+/** Read at startup, because a simulation replaces the timers. */
+const timerPrototype = Object.getPrototypeOf(timers.setTimeout(() => {}).close()) as object;
+
+function traceTimers(): void {
+  for (const owner of [globalThis, timers])
+    for (const name of ['setTimeout', 'setInterval'])
+      around(owner, name, (args, go) => asTimer(name === 'setInterval', () => go(args)));
+  around(Socket.prototype, 'setTimeout', (args, go) => asTimer(false, () => go(args)));
+  around(AbortSignal, 'timeout', (args, go) => asTimer(false, () => go(args)));
+  // Only a timer that has already fired takes the context of the code that restarts it.
+  around(timerPrototype, 'refresh', (args, go, timer: { _destroyed: boolean }) =>
+    timer._destroyed ? asTimer(false, () => go(args)) : go(args),
+  );
+  syncBuiltinESMExports();
+}
+
+/** Carries the work of an application test. In `context`, the handlers of a request's body would lose it. */
 const hook = createHook({
   init(_id, type, _trigger, resource: Marked) {
     const work = currentWork();
     if (work !== undefined || mark in resource)
-      resource[mark] = work && type === 'Timeout' ? workOfTimer(work, resource) : work;
+      resource[mark] = work && type === 'Timeout' ? workOfTimer(work, resource._repeat != null) : work;
   },
 });
 
@@ -139,7 +166,8 @@ export function isInBackgroundTimer(isTelemetryLike: boolean): boolean {
 
 /** Starts to trace the work of this thread. @param state Null if the user's file is not an application test. */
 export function traceWork(state: AppState | null): void {
-  [isTracing, app, hasTimers] = [true, state, state !== null];
+  app = state;
+  if (app === null) return traceTimers();
   // `setup` may seed its data through the HTTP server of the app.
   subscribe('http.server.request.start', () => {
     if (isRunning(latestSetup)) (executionAsyncResource() as Marked)[mark] = latestSetup;
@@ -147,37 +175,15 @@ export function traceWork(state: AppState | null): void {
   hook.enable();
 }
 
-/** Keeps tracing after the start, for background work that no timer begins. */
-export function keepTracing(): void {
-  hasTimers = true;
-}
-
-/** Turns the tracing on again for a further file. */
-export const watchNewFile = (): void => void hook.enable();
-
-let runningStarts = 0;
-let lastStart: NodeJS.Timeout | undefined;
-
-/** The hook slows down every promise. So it ends for an adapter that has started no timer. */
-function noteEndOfStart(): void {
-  runningStarts -= 1;
-  lastStart ??= realTimeout(() => {
-    lastStart = undefined;
-    if (!hasTimers && runningStarts === 0) hook.disable();
-  }, graceMs).unref();
-}
-
 /** Runs code of the user, and traces all work that follows from it to this origin. */
 export async function runAs<T>(kind: Origin['kind'], run: () => T | Promise<T>, loads = kind === 'load'): Promise<T> {
   const work: Work = { origin: kind === 'background' ? background : { kind, isLoading: loads, endedMs: Infinity } };
-  const isStart = isTracing && (kind === 'load' || kind === 'setup');
   const awaitedByLockbench = async (): Promise<T> => await run();
   if (kind === 'setup') latestSetup = work;
-  runningStarts += Number(isStart);
   try {
+    if (app === null) return await context.run(work, awaitedByLockbench);
     return await Object.assign(new AsyncResource('lockbench'), { [mark]: work }).runInAsyncScope(awaitedByLockbench);
   } finally {
     if (kind !== 'background') work.origin.endedMs = nowMs();
-    if (isStart) noteEndOfStart();
   }
 }

@@ -12,7 +12,7 @@ import { loaderFlags } from '../loader-flags.js';
 import { onBullmqWorker } from '../on-load.js';
 import { currentPlace } from '../user-code.js';
 import { noteBlocked } from '../warnings.js';
-import { currentActor, currentWork, isStarting, keepTracing, runAs, traceWork } from './actor.js';
+import { currentActor, currentWork, isStarting, runAs, traceWork } from './actor.js';
 import type { Actor, AppState } from './actor.js';
 import { guardFiles } from './file-guard.js';
 import { requireConsent, withConsentInThread } from './program-consent.js';
@@ -114,7 +114,6 @@ export function guardUserCode(app: AppRules | null = null): void {
   syncBuiltinESMExports();
   // A worker can get its first job while the app is still starting.
   onBullmqWorker((worker) => {
-    keepTracing();
     if ('processJob' in worker) around(worker, 'processJob', (args, go) => runAs('background', () => go(args)));
   });
   traceWork(app);

@@ -57,6 +57,33 @@ it('blocks the connections of timers, and survives their uncaught errors', async
   expect(blocked).toEqual([expect.stringContaining(`background connection to ${other.address} (app.mjs:`)]);
 });
 
+it.each([
+  [
+    'setInterval of node:timers',
+    "(await import('timers')).setInterval(function () { clearInterval(this); late(); }, 5)",
+  ],
+  ['socket.setTimeout', 'new net.Socket().setTimeout(5, late)'],
+  ['AbortSignal.timeout', "(globalThis.kept = AbortSignal.timeout(5)).addEventListener('abort', late)"],
+  [
+    'timer.refresh()',
+    'let run = () => {}; const timer = setTimeout(() => run()); await sleep(20); run = late; timer.refresh()',
+  ],
+])('takes the work that follows from %s for background work', async (_, start) => {
+  const other = await server();
+  const { said, blocked } = await new Project().run(
+    `const done = Promise.withResolvers();
+    async function late() {
+      await sleep(1);
+      try { cp.execSync('touch file'); } catch ({ code }) { say(code); }
+      net.connect(${other.port}).on('error', ({ code }) => (say(code), done.resolve()));
+    }
+    ${start};
+    await Promise.race([done.promise, sleep(60_000)]);`,
+    { before: guard([]) },
+  );
+  expect([said, other.connections, blocked.length]).toEqual([['EROFS', 'ENETUNREACH'], 0, 2]);
+});
+
 it('drops a datagram, and lets the code reach its own server', async () => {
   const udp = createSocket('udp4');
   await once(udp.bind(0, '127.0.0.1'), 'listening');

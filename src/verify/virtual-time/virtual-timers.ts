@@ -1,5 +1,6 @@
 /** Replaces the timers of Node.js by timers in virtual time. */
 import { AsyncResource } from 'node:async_hooks';
+import { asTimer } from '../../user-code/guard/actor.js';
 import { builtin, type Functions, type Replacements } from './replacements.js';
 import { debounce, throttle } from './virtual-rate-limits.js';
 import type { SimProcess, TimedEvent, VirtualTime, WatchedTimer } from './virtual-time.js';
@@ -46,7 +47,9 @@ class VirtualTimer implements WatchedTimer {
     private readonly isRepeated: boolean,
   ) {
     this.#scope =
-      delayMs === 0 ? new AsyncResource('Immediate') : new (isRepeated ? IntervalScope : TimeoutScope)('Timeout');
+      delayMs === 0
+        ? new AsyncResource('Immediate')
+        : asTimer(isRepeated, () => new (isRepeated ? IntervalScope : TimeoutScope)('Timeout'));
     this.#event = this.#start();
     this.#id = this.#event.order;
     time.onTimer?.(this);
