@@ -1,5 +1,6 @@
 /** Prints a line of the user's code between its neighbours, for the terminal of the run itself. */
 import { readFileSync, statSync } from 'node:fs';
+import { shownName } from '../../base/outside-data.js';
 import { hideSecrets } from '../../base/passwords.js';
 import { printable } from '../../base/terminal-text.js';
 import { chunks } from './text.js';
@@ -7,6 +8,8 @@ import { chunks } from './text.js';
 const largestFileBytes = 5_000_000;
 /** A longer line is minified code, of which a frame would show an unrelated part. */
 const longestLine = 2_000;
+/** Matches the text of a string that is more likely data than code, such as an e-mail address or an API key. */
+const dataLiteral = /(?<=(['"`]))[\w.+:!-]*[@\d][\w@.+:!-]*(?=\1)/g;
 
 /** Reads a source file. Returns null if it is unreadable, huge, or not a regular file. */
 export function readSource(file: string): string | null {
@@ -33,7 +36,8 @@ export function codeFrame(source: string, line: number, width: number): readonly
   const digits = String(first + texts.length - 1).length;
   return texts.map((text, at) => {
     const gutter = `${first + at === line ? '>' : ' '} ${String(first + at).padStart(digits)} | `;
-    const [shown, ...cut] = chunks(printable(hideSecrets(text.slice(indent))), width - gutter.length - 1);
+    const code = hideSecrets(text.slice(indent)).replace(dataLiteral, (literal) => shownName(literal));
+    const [shown, ...cut] = chunks(printable(code), width - gutter.length - 1);
     return `${gutter}${shown}${cut.length > 0 ? '…' : ''}`.trimEnd();
   });
 }

@@ -2,7 +2,16 @@
 import { inWords } from '../../base/words.js';
 import { isReportedWarning } from '../../rules/lock-warnings.js';
 import { basename } from 'node:path';
-import type { Leak, Origin, LockFinding, LockFindingName, LockTest, LockTestPart } from '../../contract/index.js';
+import { ruleTexts } from '../../contract/finding-names.js';
+import type {
+  Leak,
+  Origin,
+  LockRule,
+  LockFinding,
+  LockFindingName,
+  LockTest,
+  LockTestPart,
+} from '../../contract/index.js';
 import { commandLine } from '../../base/command-line.js';
 import { formatCount, formatLease } from '../../base/units.js';
 import { serverUseText } from '../../user-code/server-use.js';
@@ -28,7 +37,7 @@ export function leakText(leak: Leak): string {
 
 /** Describes a finding in one paragraph, without its fix and without the name of the lock. */
 export function findingSentence(finding: LockFinding): string {
-  return finding.text ?? factText(finding) ?? finding.name;
+  return finding.text ?? factText(finding) ?? ruleTexts[finding.name as LockRule] ?? finding.name;
 }
 
 /** Describes a finding and its proven fix in one paragraph. */
