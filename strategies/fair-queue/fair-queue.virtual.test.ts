@@ -330,6 +330,43 @@ inVirtualTime('a fair queue', (open) => {
     });
   });
 
+  // With this TTL, a waiter loses its place 800 ms after its last heartbeat.
+  describe.each(designs)('waiters of %s whose processes are all busy', (design) => {
+    const waiters = 8;
+    const heldTurns = 7;
+
+    it.each([
+      { turnMs: 300, end: 'released' },
+      { turnMs: 900, end: 'released' },
+      { turnMs: 1_500, end: 'released' },
+      { turnMs: 1_500, end: 'expired' },
+    ])('get a lock that has been $end, if they run only every $turnMs ms', async ({ turnMs, end }) => {
+      const clients = await opened(design, { workers: String(waiters + 1) });
+      const request = { ttlMs: heldTurns * turnMs + (end === 'released' ? ttlMs : 0), waitMs, cancel: noCancel };
+      const grant = granted(await clients.settled(clients.all[waiters]!.session.acquire('k', request)));
+      const served = new Set<number>();
+      const wait = async (worker: number): Promise<void> => {
+        const outcome = await acquire(clients, worker);
+        if (outcome.kind !== 'granted') return;
+        served.add(worker);
+        release(clients, worker, outcome.grant);
+      };
+      // The processes take turns, so one of them has always been heard more recently than the one that runs next.
+      // A lock without a queue needs two turns for each waiter: one to acquire, and one to release.
+      for (let turn = 0; turn < heldTurns + 2 * waiters; turn += 1) {
+        if (turn === heldTurns - 1) expect(served.size).toBe(0);
+        if (turn === heldTurns && end === 'released') release(clients, waiters, grant);
+        for (let worker = 0; worker < waiters; worker += 1) {
+          if (turn === 0) void wait(worker);
+          await clients.passed(0.01);
+          clients.all[worker]!.pause(turnMs - 0.02);
+          await clients.passed(turnMs / waiters - 0.01);
+        }
+      }
+      expect(served.size).toBe(waiters);
+    });
+  });
+
   describe('a message about an earlier place', () => {
     it('is ignored, however late it arrives', async () => {
       const clients = await opened('single-fair');
