@@ -48,6 +48,7 @@ export const bugRules = {
   'locked-out': 'locked-out',
   'unlock-on-other-connection': 'locked-out',
   'needs-all-servers': 'locked-out',
+  livelock: 'locked-out',
   'lost-script': 'lost-script',
 } as const;
 export type BugName = keyof typeof bugRules;

@@ -57,6 +57,7 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'pexpire-renewal': 'false-extension',
   'plain-del-without-script': 'late-release',
   'prefix-hides-missing-expiry': 'never-expires',
+  'queue-drops-slow-waiter': 'livelock',
   'queue-keeps-dead-waiter': 'locked-out',
   'quorum-of-reachable': 'no-majority',
   'random-fence': 'fence-not-growing',

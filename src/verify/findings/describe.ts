@@ -125,11 +125,7 @@ function factsOf(history: TestCaseHistory, violation: Violation): readonly Sente
           : `${time} after ${client}'s job, ${sentByText(history, request)}, as it had done before`,
       ];
     case 'locked-out':
-      return [
-        `${client} waited for ${time}`,
-        request === undefined ? lastWords(history, client) : lockedOutBy(history, request),
-        leftKeys(history),
-      ];
+      return lockedOutFacts(history, violation, last);
     case 'crashes':
       return error == null ? [] : crashFacts(error);
     case 'slow-recovery':
@@ -256,6 +252,21 @@ function renewalFacts(history: TestCaseHistory, job: Job, { request, ms }: Viola
   if (request === undefined) return [waited];
   return [
     `${sentByText(history, request)}, ${hasFailed(request) ? 'and no later renewal came in time' : 'which did not renew the lease'}`,
+  ];
+}
+
+function lockedOutFacts(history: TestCaseHistory, violation: Violation, last: Sentence): readonly Sentence[] {
+  const { name, request, clients, ms = 0 } = violation;
+  const [client = 'A client'] = clients;
+  if (name === 'livelock')
+    return [
+      `The lock was free for ${formatMs(ms)}, but was granted to none of the clients that kept asking for it`,
+      last,
+    ];
+  return [
+    `${client} waited for ${formatMs(ms)}`,
+    request === undefined ? lastWords(history, client) : lockedOutBy(history, request),
+    leftKeys(history),
   ];
 }
 

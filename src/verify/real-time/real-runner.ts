@@ -154,7 +154,7 @@ export class RealRunner implements Runner {
     const { leaseMs, isProgram = false } = this.facts;
     const reachesServers = this.#hasProxies && this.usedServers?.length !== 0;
     const isPossible = ({ kind }: TestCase['faults'][number]): boolean =>
-      !['servers', 'replicas'].includes(faultKinds[kind]!.needs ?? '') &&
+      !['servers', 'replicas', 'simulated-clock'].includes(faultKinds[kind]!.needs ?? '') &&
       (reachesServers || faultKinds[kind]!.needsOnlyProcess === true) &&
       !(isProgram && kind.endsWith('-clock')) &&
       (leaseMs <= longestRealLeaseMs || !/^(pause|late-|outage$|cut$)/.test(kind));

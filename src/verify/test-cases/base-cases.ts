@@ -202,6 +202,17 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
       [3],
       keepsLease ? {} : longTtl,
     ),
+    // The waiters arrive out of step with their turns, so that one of them has always just asked.
+    ...onlyIf(
+      facts.followsTtl && facts.showsLease && copiesOf(facts) === 1,
+      baseCase(
+        'busy-waiters',
+        [],
+        [client(1, 0, 11_000), ...Array.from({ length: 12 }, (_, at) => client(2 + at, 100 + 700 * at, 50))],
+        [],
+        { ...longTtl, ...fault('busy-processes', 0, 90_000) },
+      ),
+    ),
     // Without renewal, only several holders in a row let a client wait for longer than the TTL, until it gives up.
     ...onlyIf(
       !keepsLease && facts.endsWithConnection !== true,

@@ -21,6 +21,13 @@ const idleLeader = (renewer: 'A' | 'B' = 'A'): Written =>
     .holds('A', 10, 100)
     .each(every(500, 139_500), (one, ms) => one.extends(renewer, ms, 'A'));
 
+/** Every process is busy for `forMs`. The lock is free from 101 ms until the end, at 50 s. */
+function busy(forMs = 50_000, kind = 'busy-processes'): Written {
+  const written = new Written({}, 50_000).holds('A', 10, 100).deletes('A', 101);
+  written.history.faults.push({ kind, process: 1, step: 0, forMs, atMs: 0, server: 0 });
+  return written;
+}
+
 type Case = readonly [what: string, written: Written, verdict: string, strict?: StrictRules];
 
 const rules: Readonly<Record<string, readonly Case[]>> = {
@@ -170,6 +177,14 @@ const rules: Readonly<Record<string, readonly Case[]>> = {
     ['a leader without a job, and its follower', idleLeader().waits('B', 200), ''],
     ['a leader that runs no more jobs', idleLeader().waits('A', 200), 'locked-out locked-out'],
     ["a follower that renews the leader's lease", idleLeader('B'), 'renewal-goes-on renewal-goes-on'],
+  ],
+  'busy processes get a free lock': [
+    ['all ask in vain', busy().waits('B', 200).waits('C', 300), 'locked-out livelock'],
+    ['nobody asks', busy(), ''],
+    ['they are busy for less than 30 s', busy(30_000).waits('B', 200), ''],
+    ['another fault', busy(50_000, 'outage').waits('B', 200), ''],
+    ['one has hardly asked, and it may be its turn', busy().waits('B', 200).waits('C', 40_000), ''],
+    ['the key is taken in between', busy().waits('B', 200).takes('C', 25_000, 100), ''],
   ],
   'every call returns': [
     ['a release that asks for seconds', short().holds('A', 10, 1250, { returnedMs: Infinity }).polls('A', 1251), ''],

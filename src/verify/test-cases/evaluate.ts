@@ -7,7 +7,7 @@ import { foreignWrites, overlaps } from './exclusion.js';
 import { failedCalls, throwsAfterExpiry } from './failed-calls.js';
 import { impairmentsOf, knowsWriters, requestsOf, statesOn, type TestCaseHistory, type Job } from './history.js';
 import { isValidAt, leaseOf, type Leases } from './lease.js';
-import { blockedForEver, endlessCalls, notesOf } from './progress.js';
+import { blockedForEver, endlessCalls, livelocks, notesOf } from './progress.js';
 import { abortedWithoutFault, lostRenewal } from './renewal.js';
 import type { Violation } from './violation.js';
 
@@ -47,6 +47,7 @@ export function evaluate(history: TestCaseHistory, strict: StrictRules = {}): Te
     ...unboundedLeases(history),
     ...rowsInSeconds(history),
     ...blockedForEver(history),
+    ...livelocks(history),
     ...endlessCalls(history),
     ...(strict.lateGrants === true ? lateGrants(history, leases) : []),
     ...late.flatMap(([job]) => (job.fence === null ? about('late-write', 'late-write', job.leftMs, job) : [])),

@@ -61,8 +61,8 @@ export interface FaultKind {
   readonly needsLease?: true;
   /** Whether a competing client requests the lock when the fault starts. Default: only if the lock is free */
   readonly rival?: 'always' | 'never';
-  /** Set if the fault affects more than one client process: all processes, the servers, or the replicas. */
-  readonly needs?: 'all-processes' | 'servers' | 'replicas';
+  /** Set if the fault needs more than control of one client process. */
+  readonly needs?: 'all-processes' | 'servers' | 'replicas' | 'simulated-clock';
   /** Injects the fault. May return what must happen to the command that triggered it, such as `lose-answer`. */
   begin(hit: Hit): Fate | void;
   /**
@@ -83,6 +83,7 @@ export const lateMs = 250;
 export const lastMomentMs = 100;
 const brieflyMs = 150;
 const restartMs = 300;
+const busyTurnMs = 600;
 /** Time in ms for which a connection stays unresponsive. It is longer than the usual client timeouts. */
 const silenceMs = 65_000;
 
@@ -101,6 +102,20 @@ const clockErrorMs = (_: KeyLife, { leaseMs }: LockProfile): number => Math.max(
 function pause(hit: Hit): void {
   hit.impair('pause');
   hit.stage.pause(hit.process, hit.forMs);
+}
+
+/** Stalls every process again and again. Their turns are spread evenly, as those of unrelated processes would be. */
+function keepBusy(hit: Hit): void {
+  const { stage, everyProcess } = hit;
+  const endMs = stage.nowMs() + hit.forMs;
+  const stall = (process: number): void => {
+    // The process handles its events in the 0.01 ms before the next stall.
+    stage.pause(process, Math.min(busyTurnMs - 0.01, endMs - stage.nowMs()));
+    if (stage.nowMs() + busyTurnMs < endMs) stage.after(busyTurnMs, () => stall(process));
+  };
+  hit.impair('pause', everyProcess);
+  for (const [at, process] of everyProcess.entries())
+    stage.after((at * busyTurnMs) / everyProcess.length, () => stall(process));
 }
 
 function restart(hit: Hit, servers: readonly number[], lostMs = 0): void {
@@ -295,6 +310,13 @@ export const usualFaults: Readonly<Record<string, FaultKind>> = {
 /** Helper faults that base cases use for their setup. The search never adds these faults by itself. */
 const baseCaseFaults: Readonly<Record<string, FaultKind>> = {
   'slow-answer': { ...usualFaults['late-answer']!, rival: 'never' },
+  'busy-processes': {
+    trouble: 'paused',
+    at: ['start'],
+    needs: 'simulated-clock',
+    begin: keepBusy,
+    text: (_, __, time) => `for ${time}, each process is so busy that it handles events only every ${busyTurnMs} ms`,
+  },
   'lose-lock': {
     trouble: 'flushall',
     at: ['job'],

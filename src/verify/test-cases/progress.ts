@@ -66,6 +66,30 @@ export function blockedForEver(history: TestCaseHistory): readonly Violation[] {
   });
 }
 
+/** A free lock counts as never granted after this long, which is far more than a queue needs to skip a waiter. */
+const livelockMs = 30_000;
+
+/** Detects a free lock that is granted to none of the busy processes, although each of them keeps asking. */
+export function livelocks(history: TestCaseHistory): readonly Violation[] {
+  const { faults, deaths, calls, jobs, facts } = history;
+  const [fault, second] = faults;
+  if (fault?.kind !== 'busy-processes' || second !== undefined || deaths.length > 0) return [];
+  const namesKey = ({ commands }: Request): boolean => commands.flat().includes(facts.keys[0]!);
+  const spans = takenSpans(history, 0);
+  return spans.flatMap(({ untilMs: freeMs }, at): Violation[] => {
+    const atMs = Math.min(spans[at + 1]?.fromMs ?? history.endMs, fault.atMs + fault.forMs);
+    const ms = atMs - freeMs;
+    if (ms < livelockMs || jobs.some(({ enteredMs, leftMs }) => enteredMs < atMs && leftMs > freeMs)) return [];
+    const waiting = calls.filter(
+      (call) => call.lock === 0 && call.calledMs < atMs && call.returnedMs > freeMs + ms / 2,
+    );
+    const sent = waiting.map(({ process }) => requestsOf(history, process, freeMs, atMs).filter(namesKey));
+    if (sent.length === 0 || sent.some(({ length }) => length < leastRefusals)) return [];
+    const clients = [...new Set(waiting.map(({ client }) => client))];
+    return [{ rule: 'locked-out', name: 'livelock', atMs, clients, ms, request: sent[0]!.at(-1) }];
+  });
+}
+
 /** Detects a call that never returns after its job, although the server answers and every fault has ended. */
 export function endlessCalls(history: TestCaseHistory): readonly Violation[] {
   const { jobs, deaths, endMs, isVirtual } = history;

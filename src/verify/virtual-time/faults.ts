@@ -15,6 +15,7 @@ const similar: Readonly<Record<string, readonly string[]>> = {
   'slow-answer': ['late-answer'],
   'lose-lock': ['flushall'],
   'bare-majority': ['partition'],
+  'busy-processes': ['short-pause'],
 };
 
 /** Returns the faults of the search that a name stands for. JSON and CSV reports print the name of a category. */

@@ -269,7 +269,9 @@ export class TestCaseRunner {
   ): Promise<FinishedRun> {
     const world = this.#world;
     world.reset(seededRandom(testCase.seed, 'network'));
-    if (this.#isStateful || isTraced) this.#modules.clear();
+    // A livelock needs all processes to ask from the start. A reused module can hold back, by a time from its last run.
+    const isBusy = testCase.faults.some(({ kind }) => kind === 'busy-processes');
+    if (this.#isStateful || isTraced || isBusy) this.#modules.clear();
     // To name a line, a stack trace must reach from a socket through the Redis client. Short ones are much faster.
     Error.stackTraceLimit = isTraced || onProbe !== undefined ? 40 : 6;
     let loads = 0;
