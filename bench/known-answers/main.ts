@@ -1,18 +1,19 @@
 /**
  * `npm run bench:known-answers`: compares lockbench's measurements with known values, and writes
  * results/published/known-answers.md. Arguments select parts, such as `queue freeze`, and the other sections stay.
- * Needs `redis-benchmark` on the PATH, an idle machine, and about 90 minutes.
+ * Needs `redis-benchmark` on the PATH, an idle machine, and about 100 minutes.
  */
 import { originOf, published, writePage } from '../publish.js';
 import { firstScreenParts } from './first-screen.js';
 import { loadParts } from './load.js';
+import { observerParts } from './observer.js';
 import { ownLockParts } from './own-lock.js';
 import { pageText, rowText, sectionText } from './page.js';
 import { versions, type Part } from './part.js';
 import { realJobParts } from './real-jobs.js';
 import { zoneParts } from './zones.js';
 
-const parts = { ...firstScreenParts, ...ownLockParts, ...zoneParts, ...loadParts, ...realJobParts };
+const parts = { ...firstScreenParts, ...ownLockParts, ...zoneParts, ...loadParts, ...realJobParts, ...observerParts };
 
 async function sectionOf(name: string, part: Part): Promise<string> {
   versions.clear();

@@ -19,6 +19,7 @@ import { runPage } from '../../src/reports/benchmark/page.js';
 import table from '../../src/reports/table.js';
 import { runBenchmark } from '../../src/measure/run/benchmark.js';
 import { codeFile } from '../code-files.js';
+import { shortRounds } from '../paired-ratio.js';
 import { originOf } from '../publish.js';
 import { compareReleases, releaseMethod } from './releases.js';
 import { limitTable, speedIntro, speedLegend, speedMethod, speedSummary, speedTable } from './speed-page.js';
@@ -131,8 +132,6 @@ async function releaseParts(): Promise<readonly string[]> {
 }
 
 async function main(): Promise<number> {
-  // Shortens the simulation of the generated locks, because only their speed matters here.
-  process.env['BENCH_STORIES'] ??= '22';
   const style = terminalStyle(process.stderr, process.env);
   const progress = createProgress(process.stderr, { ...style, quiet: false });
   const interruption = listenForInterruption(progress);
@@ -151,7 +150,8 @@ async function main(): Promise<number> {
       seed,
       env: title.startsWith('One') ? 'REDIS_URL' : 'REDIS_URLS',
       workers: '1',
-      duration: values.quick ? '3s' : '10s',
+      stories: '0',
+      ...(Object.keys(load).length > 0 ? shortRounds : { duration: '3s', repeat: values.quick ? '1' : '6' }),
     };
     const plan = resolvePlan(options, await openCatalogue(options), 0);
     const result = await runBenchmark(plan, {
@@ -170,7 +170,7 @@ async function main(): Promise<number> {
   }
   if ((words.length === 0 || words.includes(limit)) && !interruption.signal.aborted) {
     const strategy = ['redlock@client=pipelined', 'redlock-v5@profile=default'];
-    const options = { ...loads['free'], strategy, seed, workers: '1', contenders: '64', duration: '18s' };
+    const options = { ...loads['free'], strategy, seed, workers: '1', contenders: '64', ...shortRounds };
     const plan = resolvePlan(options, await openCatalogue(options), 0);
     parts.push(
       limitTable(

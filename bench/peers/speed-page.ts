@@ -1,6 +1,7 @@
 /** Writes the comparison of Redis locks as a short document: one table for each number of servers. */
 import { formatRate, formatUs, noFigure } from '../../src/base/units.js';
 import type { Comparison, Measurement, Result, RunResult } from '../../src/contract/index.js';
+import { intervalText, pairedRatio } from '../paired-ratio.js';
 
 /** Formats how many times slower a lock is than the best lock, with the confidence interval. */
 function slowdown(
@@ -34,7 +35,7 @@ export function speedSummary(title: string, result: Result): string {
   const lines = [
     ...bestOf('free', 'lowest uncontended wait'),
     ...bestOf('hot', 'highest contended throughput'),
-    ...codeAgainstLibraries(fastestFirst(result)),
+    ...(result.runs.some(({ freeKey }) => freeKey) ? [] : codeAgainstLibraries(fastestFirst(result))),
   ];
   return lines.length === 0 ? '' : `${title}:\n\n${lines.join('\n')}\n`;
 }
@@ -85,8 +86,8 @@ function codeAgainstLibraries(runs: readonly RunResult[]): readonly string[] {
     if (client === undefined || libraries.length === 0) return [];
     const [best] = libraries;
     const isAlone = libraries.every(({ design }) => design === best.design);
-    const times = (speedHz(code) / speedHz(best)).toFixed(2);
-    return `- On ${client}, the generated lock has ${times} times the uncontended throughput of the ${isAlone ? 'only' : 'fastest'} library tested, \`${best.strategy}\`.`;
+    const ratio = pairedRatio([code, best], (round) => round.throughputHz);
+    return `- On ${client}, the generated lock has ${ratio.estimate.toFixed(2)} (${intervalText(ratio)}) times the uncontended throughput of the ${isAlone ? 'only' : 'fastest'} library tested, \`${best.strategy}\`.`;
   });
 }
 
@@ -125,7 +126,7 @@ export function speedLegend(contenders: string): string {
 - The columns with **÷** say how many times slower a lock is than the best one in its table, with the 95 % confidence interval in brackets. 2.0 means twice the wait, or half the throughput. If the interval includes 1.0, the run shows no difference.
 - \`single\` and \`redlock\`, with their \`-fair\` and \`-notify\` variants, are the built-in locks. \`client=pipelined\` is lockbench's own Redis client, which sends several commands in one write.
 - \`profile=default\` is a library with the default settings of its Redis client. With \`profile=pipelined\`, it gets [the settings of the built-in locks](../../docs/strategies.md#published-libraries), and its client pipelines commands.
-- \`like-…\` is a lock that \`init --like\` generates. It is compiled beforehand, like the libraries, and also sets up the renewal of each lease. It creates an abort signal only for a job that reads it, and these jobs do not. It runs as a user's adapter, so lockbench also decodes its traffic, which the libraries are spared.
+- \`like-…\` is a lock that \`init --like\` generates. It is compiled beforehand, like the libraries, and also sets up the renewal of each lease. It creates an abort signal only for a job that reads it, and these jobs do not. It runs as a user's adapter.
 - \`raw\` and \`raw-fanout\` are a few lines of code without a library.
 `;
 }
