@@ -31,7 +31,7 @@ function losesLockEarlier(before: Protection, now: Protection): boolean {
 }
 
 /** A session is lost in another way than a lease, so their probes are not compared. */
-function stopsTelling(before: Tested, now: Tested): boolean {
+function losesSignal(before: Tested, now: Tested): boolean {
   const isSameProbe = before.endsWithConnection === now.endsWithConnection;
   return isSameProbe && before.protection?.isTold === true && now.protection?.isTold === false;
 }
@@ -60,7 +60,7 @@ export function lostProtection(
     lost.push(asBug({ name: 'no-renewal', isMistake: false }, summary));
   }
   const unsignalled = warnings.find(({ name }) => name === 'no-signal');
-  if (stopsTelling(before, now) || (before.abortsJobs && (unsignalled !== undefined || showsNoAbort(before, now)))) {
+  if (losesSignal(before, now) || (before.abortsJobs && (unsignalled !== undefined || showsNoAbort(before, now)))) {
     const summary = 'the old version aborted a job that had lost its lock, and this one lets it run on';
     lost.push(asBug(unsignalled ?? { name: 'no-signal', isMistake: false }, summary));
   }

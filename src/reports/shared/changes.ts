@@ -7,7 +7,7 @@ import { acceptedLimit } from '../../rules/limits.js';
 import type { Cell, Column, Table } from './page.js';
 
 export const notCounted = 'not counted';
-export const excusedText = 'Excused, because fewer requests give up';
+export const ignoredText = 'Excused, because fewer requests give up';
 
 const marks: Readonly<Record<State, Cell>> = {
   worse: { text: '✗ regressed', level: 'violation' },
@@ -75,7 +75,7 @@ function resultOf(rows: readonly ChangeRow[]): Cell {
 
 function remarkOf({ mark, excess, unconfirmed, accept }: ChangeRow): string {
   if (mark === 'inconclusive' && unconfirmed !== undefined) return `${unconfirmed}.`;
-  if (mark === 'excused') return `${excusedText}.`;
+  if (mark === 'excused') return `${ignoredText}.`;
   if (mark !== 'worse') return '';
   const parts = [
     ...(excess === undefined ? [] : [`${excess}.`]),

@@ -3,7 +3,7 @@ import type { GateAnswer } from '../../contract/gate-answer.js';
 import { growthKinds } from '../../contract/growth.js';
 import { exitCodes } from '../../contract/index.js';
 import { isCompared, type Check, type Comparison, type Decided } from '../../measure/compare/checks/checks.js';
-import { excusedText } from './changes.js';
+import { ignoredText } from './changes.js';
 import type { Block, Page, JunitCase } from './page.js';
 import { skippedLines, statusLines, statusOf, type Status, type StatusParts } from './status.js';
 import type { StatusVerdict } from './verdict.js';
@@ -88,7 +88,7 @@ export function caseOf(
   const ifPassing = isCompared(check) && check.state !== 'existing' ? 'passed' : 'skipped';
   const ifFailing = check.exitCode === exitCodes.invalid ? 'error' : 'failure';
   const outcome = check.exitCode === exitCodes.ok ? ifPassing : ifFailing;
-  const text = check.state === 'excused' ? `${message}. ${excusedText}` : message;
+  const text = check.state === 'excused' ? `${message}. ${ignoredText}` : message;
   return { name: check.id, group, outcome, message: text, ...(place && { place }) };
 }
 

@@ -55,7 +55,7 @@ function lossOf({ leaseMs, endsWithConnection }: LockProfile, time: Coverage['ti
 }
 
 /** Returns null for a job that the lock would have stopped anyway, after `keptMs`. */
-function isToldIn(holds: readonly Hold[], keptMs: number): boolean | null {
+function isSignalledIn(holds: readonly Hold[], keptMs: number): boolean | null {
   const stoppedMs = holds.at(-1)?.stoppedMs ?? null;
   if (stoppedMs !== null) return stoppedMs < 0.9 * keptMs ? true : null;
   return holds.some(({ hasOverlap, isDisturbed }) => hasOverlap && !isDisturbed) ? false : null;
@@ -85,5 +85,5 @@ export async function probeProtection(
   const [kind, forMs] = lossOf(facts, time);
   const loss = { kind, forMs, process: 1, step: calm[0].step };
   const robbed = await holdsOf(3 * leaseMs, [loss], ({ stoppedMs }) => stoppedMs !== null);
-  return { leaseMs, keptMs, isLost, isTold: isToldIn(robbed, keptMs) };
+  return { leaseMs, keptMs, isLost, isTold: isSignalledIn(robbed, keptMs) };
 }

@@ -22,7 +22,7 @@ interface Waiting {
 }
 
 /** Returns the costs that fewer give-ups explain. If the old version does not wait, its waiters were lockbench's. */
-function excusedCosts({ waitsByItself = false, costs = [] }: Waiting): readonly RegExp[] {
+function costsOfFewerGiveUps({ waitsByItself = false, costs = [] }: Waiting): readonly RegExp[] {
   if (waitsByItself) return [totals];
   const rate = costs.find(({ name }) => name === 'cost.waiterCommands');
   const isOrdinary = !rate?.baseline || (rate.candidate ?? 0) <= ordinaryRateFactor * rate.baseline;
@@ -33,7 +33,7 @@ export function withWaitingWeighed<C extends Check>(checks: readonly C[], waitin
   const rules: readonly Rule[] = [
     // A request that gives up stops waiting and sending.
     { cause: /^cost\.gaveUp$/, when: 'worse', effects: [totals, handoffs, rates], not: 'better' },
-    { cause: /^cost\.gaveUp$/, when: 'better', effects: excusedCosts(waiting), not: 'worse' },
+    { cause: /^cost\.gaveUp$/, when: 'better', effects: costsOfFewerGiveUps(waiting), not: 'worse' },
     { cause: /^replay\.failed$/, when: 'worse', effects: [replay], not: 'better' },
     { cause: /^replay\.failed$/, when: 'better', effects: [replay], not: 'worse' },
     // A waiter that oversleeps also sends less.
