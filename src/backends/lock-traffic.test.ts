@@ -4,6 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { nowNs } from '../base/clock.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
 import { atMs } from '../measure/worker/contender.testing.js';
+import type { Exchange } from './shared/exchanges.js';
 import { LockTraffic } from './lock-traffic.js';
 
 /** Starts a server that sends every request back, unless the request is empty. */
@@ -59,6 +60,22 @@ it.each([
 ])('a second after the replies %j (quorum: %s), the servers are lost: %s', async (replies, isQuorum, areLost) => {
   const { traffic, startNs } = await trafficOf(replies);
   expect(atMs(nowNs() / 1e6 + 1000, () => traffic.hasLostServersSince(startNs, isQuorum))).toBe(areLost);
+});
+
+it('counts the commands of a connection that it no longer decodes', async () => {
+  const { traffic } = await trafficOf(['*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nPING']);
+  expect([traffic.commands, traffic.roundTrips]).toEqual([2, 1]);
+});
+
+it('counts a command once, whatever its arguments contain, and times it from its write to its reply', async () => {
+  const { traffic, sockets } = await trafficOf(['']);
+  const socket = connect(sockets[0].remotePort!, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  const seen: Exchange[] = [];
+  traffic.observer = { beforeChange() {}, ended: (one) => seen.push(one) };
+  await exchange(socket, '*2\r\n$4\r\nECHO\r\n$12\r\né\r\n*1\r\n$1\r\n');
+  expect([traffic.commands, seen[0].request?.commands[0][0], seen[0].startNs]).toEqual([1, 'ECHO', traffic.sentNs]);
+  expect(seen[0].endNs).toBeGreaterThan(seen[0].startNs);
 });
 
 it('a command that was just sent does not make its server lost', async () => {

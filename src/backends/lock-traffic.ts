@@ -10,22 +10,19 @@ import type { Meter } from './shared/client.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
 import { errorsIn, statementsIn } from './postgres/postgres-wire.js';
 import { FailureCounts } from './shared/failure-counts.js';
-import { redisRejections, serverFailure } from './shared/failures.js';
+import { harmlessRedisErrors, redisRejections, serverFailure } from './shared/failures.js';
 import { addressOf, socketsOfLockbench, watchConnections } from '../user-code/connections.js';
 import { nowNs } from '../base/clock.js';
 import { hideSecrets } from '../base/passwords.js';
 import { conversations } from './conversations.js';
 import { noteScripts } from './shared/exchange-text.js';
 import { Exchanges, type ExchangeObserver } from './shared/exchanges.js';
-import { nonAscii } from './redis/client/resp.js';
 import { watchEtcdCalls } from './etcd/etcd-conversation.js';
 
 /** An error reply is a line such as `-ERR syntax error`. */
 const errorReply = /(?:^|\r\n)-([A-Z]{3,} [^\r]*)/g;
 const minus = 0x2d;
 const lineWithMinus = Buffer.from('\r\n-');
-/** Harmless Redis errors: cluster redirections, and rejected commands during connection setup. */
-const expected = /^(MOVED|ASK|NOPROTO|NOAUTH) |['`](hello|auth|info|client|setinfo|setname|maint_notifications)\b/i;
 
 /**
  * PostgreSQL error codes that mean "the lock is busy": a duplicate key, a timeout, or a conflict between transactions.
@@ -51,7 +48,7 @@ interface ServerTimes {
 
 /** Returns one character for each byte, because the protocols give lengths in bytes. */
 export function latin1Of(chunk: Buffer | string, encoding: BufferEncoding): string {
-  if (typeof chunk === 'string' && !nonAscii.test(chunk)) return chunk;
+  if (typeof chunk === 'string' && Buffer.byteLength(chunk) === chunk.length) return chunk;
   return (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk).toString('latin1');
 }
 
@@ -172,7 +169,7 @@ export class LockTraffic implements Meter {
       if (chunk === null && !socket.writableEnded) this.#onBroken(node, isReplyDue);
       isReplyDue = false;
       if (chunk !== null && !this.#isStopped) this.#read(chunk, node);
-      if (chunk !== null && isCounted()) exchanges.read(chunk);
+      if (chunk !== null && isCounted()) exchanges.read(chunk, this.#times[node].repliedNs);
     });
     (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
     socket.once('connect', () => {
@@ -218,7 +215,8 @@ export class LockTraffic implements Meter {
       this.#failures[node].add(failure);
     };
     if (this.backend === 'redis' && (chunk[0] === minus || chunk.includes(lineWithMinus)))
-      for (const [, message] of chunk.toString().matchAll(errorReply)) if (!expected.test(message)) add(message);
+      for (const [, message] of chunk.toString().matchAll(errorReply))
+        if (!harmlessRedisErrors.test(message)) add(message);
     for (const { isFatal, code, message } of this.backend === 'postgres' ? errorsIn(chunk) : [])
       if (isFatal) this.#onBroken(node);
       else if (!busyCodes.test(code)) add(`ERR ${message}`);
@@ -226,11 +224,11 @@ export class LockTraffic implements Meter {
 
   #wrote(text: string, node: number, exchanges: Exchanges): void {
     this.observer?.beforeChange();
-    let count = exchanges.wrote(text);
-    if (this.backend === 'postgres') count = statementsIn(text);
-    if (this.backend === 'redis') count = text.match(commandStart)?.length ?? 0;
-    this.commands += count;
     this.sentNs = nowNs();
+    let count = exchanges.wrote(text, this.sentNs);
+    if (this.backend === 'postgres') count = statementsIn(text);
+    if (this.backend === 'redis' && !exchanges.isFollowed) count = text.match(commandStart)?.length ?? 0;
+    this.commands += count;
     if (count > 0 && (this.#last?.text !== text || this.#last.node === node)) this.roundTrips += 1;
     this.#last = { text, node };
   }

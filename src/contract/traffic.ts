@@ -1,10 +1,10 @@
 /** The traffic of a user's lock in a benchmark. `KEY` is a lock name, and `<1>` or `?` a hidden value. */
 
-/** The commands of one kind that were sent during the measurement. Large counts are estimated from a sample. */
+/** The commands of one kind that were sent during the measurement. */
 export interface CommandKind {
   readonly command: string;
   readonly count: number;
-  /** The replies that were nil, 0, false or no row. */
+  /** The replies that were nil, false, no row, or 0 from a command that has a condition. */
   readonly refused: number;
   /** The commands that got an error, or no reply. */
   readonly failed: number;
@@ -13,6 +13,8 @@ export interface CommandKind {
   /** The key that most of these commands name, unless it belongs to the job's own lock. */
   readonly commonKey?: { readonly key: string; readonly count: number };
 }
+
+export type ScriptNames = readonly (readonly [byHash: string, byText: string])[];
 
 export interface CommandProfile {
   readonly jobs: number;

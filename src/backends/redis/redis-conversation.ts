@@ -3,10 +3,14 @@ import type { Command, Conversation, Reply, WireReply, WireRequest } from '../sh
 import { endOfReply, numberAt, readRequest, valueOfReply } from './redis-wire.js';
 
 const subscription = /^[*>]\d+\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/i;
+const aboutScript = /^\*\d+\r\n\$\d+\r\n(?:EVAL|FCALL|SCRIPT)/i;
+const loadsScript = /^\*\d+\r\n\$6\r\nSCRIPT/i;
 const message = /^\*[34]\r\n\$\d\r\n[ps]?message\r\n/;
 
 /** Matches a short list of one-line replies, such as those of EXEC, which say whether the lock was acquired. */
 const shortList = /^\*[1-3]\r\n(([:+].*|_|\$-1)\r\n)+$/;
+
+const longReply = 65_536;
 
 /** Parses a reply that is no notification. */
 export function contentOf(bytes: string): Reply {
@@ -25,6 +29,14 @@ class RedisRequest implements WireRequest {
   readonly hasReply = true;
 
   constructor(readonly bytes: string) {}
+
+  get head(): string {
+    const { bytes } = this;
+    const start = bytes.indexOf('$');
+    const end = endOfReply(bytes, start);
+    if (!aboutScript.test(bytes)) return bytes.slice(start, end);
+    return loadsScript.test(bytes) ? bytes : bytes.slice(start, endOfReply(bytes, end));
+  }
 
   get commands(): readonly Command[] {
     return [readRequest(this.bytes, 0)?.words ?? []];
@@ -72,6 +84,11 @@ export class RedisConversation implements Conversation {
 
   answered(chunk: string): readonly WireReply[] {
     const bytes = this.#unread + chunk;
+    // Parsing a long reply again after each of its chunks would take quadratic time.
+    if (this.#unread.length > longReply && !chunk.endsWith('\n')) {
+      this.#unread = bytes;
+      return [];
+    }
     const replies: WireReply[] = [];
     let at = 0;
     for (let end; (end = endOfReply(bytes, at)) > 0; at = end) {

@@ -1,6 +1,7 @@
 /** Finds the commands and replies in the Redis protocol (RESP2 and RESP3). Bytes are stored as latin1 strings. */
 
 export const lineEnd = '\r\n';
+const dollar = 36;
 const zero = 48;
 
 /** Parses the integer in the RESP line at offset `start`. For example, ":42" gives 42. Faster than `Number()`. */
@@ -29,18 +30,26 @@ export function readRequest(buffer: string, start: number): { readonly words: st
   return { words, end: at };
 }
 
+/** Reads the length of a string in one pass, because this runs for each argument of each command. */
+function endOfString(buffer: string, start: number): number {
+  let at = start + 1;
+  let length = 0;
+  for (let code; at < buffer.length && (code = buffer.charCodeAt(at)) >= zero; at += 1)
+    length = 10 * length + code - zero;
+  const end = buffer[at] === '-' ? at + '-1\r\n'.length : at + length + 2 * lineEnd.length;
+  return end <= buffer.length ? end : -1;
+}
+
 /** Returns the end of the reply that begins at `start`. Returns -1 if the reply is not complete. */
 export function endOfReply(buffer: string, start: number): number {
+  if (buffer.charCodeAt(start) === dollar) return endOfString(buffer, start);
   const end = buffer.indexOf(lineEnd, start);
   if (end < 0) return -1;
   const type = buffer[start];
   const next = end + 2;
   if ('+-:_#,('.includes(type)) return next;
+  if ('!='.includes(type)) return endOfString(buffer, start);
   const count = numberAt(buffer, start);
-  if ('$!='.includes(type)) {
-    if (count < 0) return next;
-    return next + count + 2 <= buffer.length ? next + count + 2 : -1;
-  }
   let at = next;
   for (let left = type === '%' || type === '|' ? 2 * count : count; left > 0; left -= 1) {
     at = at < buffer.length ? endOfReply(buffer, at) : -1;

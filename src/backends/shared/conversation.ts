@@ -10,6 +10,8 @@ export interface WireRequest {
   readonly bytes: string;
   /** Empty for a part of the login. A decoder may parse them only when they are read. */
   readonly commands: readonly Command[];
+  /** Is equal only for requests that differ in nothing but their arguments, and is cheaper to read than `commands`. */
+  readonly head?: string;
   readonly hasReply: boolean;
   /** True if the bytes are encrypted, or belong to another protocol. */
   readonly isForeign?: true;

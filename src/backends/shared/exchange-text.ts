@@ -4,7 +4,7 @@ import { renderer, type Meaning, type Render } from '../../base/outside-data.js'
 import { numbered } from '../../base/placeholders.js';
 import { renderSql, withoutValues } from '../../base/sql/without-values.js';
 import { countOf, shortened } from '../../base/words.js';
-import type { BackendName } from '../../contract/index.js';
+import type { BackendName, ScriptNames } from '../../contract/index.js';
 import { meaningsOf } from '../redis/redis-arguments.js';
 import type { Command, Reply, WireRequest } from './conversation.js';
 import type { Exchange } from './exchanges.js';
@@ -13,6 +13,8 @@ export const decoded = (bytes: string): string => Buffer.from(bytes, 'latin1').t
 const isScript = (name: string): boolean => /^(EVAL|FCALL)/i.test(name);
 /** Matches a script whose integer reply is a time or a counter. */
 const countingScript = /\b(P?TTL|TIME|H?(IN|DE)CR(BY)?)\b/;
+/** Matches the Redis commands that reply 0 if they did nothing. For others, such as HSET or DECR, 0 is a result. */
+const conditional = /^(\w+NX|DEL\w*|UNLINK|HDEL|[LSZ]REM|SADD|SMOVE|P?EXPIRE(AT)?|PERSIST|COPY)$/i;
 /** Matches the number with which ZooKeeper orders the nodes of a queue. */
 const sequenceNumber = /(?=000\d{7}$)/;
 const longestText = 300;
@@ -43,6 +45,12 @@ function redisName([name = '', script = '']: Command, scripts: Wording['scripts'
   );
   if (calls.length > 0 || /^EVAL(_RO)?$/i.test(name)) return `script(${[...new Set(calls)].join(', ')})`;
   return `${name.toUpperCase()} ${/^FCALL/i.test(name) ? script : script.slice(0, 7)}`;
+}
+
+/** Returns both names of each script that this worker has sent, such as "EVALSHA 7157921" and "script(GET, DEL)". */
+export function scriptNames(): ScriptNames {
+  const calls = [...sentScripts.keys()].flatMap((sha) => ['EVALSHA', 'EVALSHA_RO'].map((name) => [name, sha]));
+  return calls.map((call) => [redisName(call, new Map()), redisName(call)]);
 }
 
 /** Returns a command without its arguments, such as "SET", or a statement without its values. */
@@ -89,10 +97,12 @@ function oneCommandText(backend: BackendName, command: Command, wording: Wording
   return [verb, ...meaningsOf(verb, args).map((meaning, at) => render(meaning, args[at]))].join(' ');
 }
 
-/** Returns whether a reply says "no": nil, 0, false, or no row. */
-export function isRefusal(reply: Reply): boolean {
+/** Returns whether a reply says "no": nil, false, no row, or 0 from a command that has a condition. */
+export function isRefusal(reply: Reply, request?: WireRequest): boolean {
   if (reply.kind === 'rows') return reply.count === 0 || reply.cells.join() === 'f';
-  return reply.kind === 'nil' || (reply.kind === 'value' && reply.value === '0');
+  if (reply.kind !== 'value' || reply.value !== '0') return reply.kind === 'nil';
+  const [name = '', ...args] = request?.commands[0] ?? [];
+  return isScript(name) || conditional.test(name) || (/^ZADD$/i.test(name) && /^NX$/i.test(args[1]));
 }
 
 /** Returns a reply in a few words, such as "nil", "OK", "1 row", or the value of a single cell. */

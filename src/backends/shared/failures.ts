@@ -65,3 +65,7 @@ export function groupFailure(failures: readonly (Failure | null)[]): Failure | n
 /** The replies of a Redis that cannot serve the command. A lock's own script may use `ERR` or `BUSY` for a busy key. */
 export const redisRejections =
   /^(READONLY|LOADING|OOM|MISCONF|NOREPLICAS|NOPERM|NOAUTH|WRONGPASS|CLUSTERDOWN|MASTERDOWN|CROSSSLOT) |^ERR (wrong number of arguments|unknown command|syntax error|invalid expire time)/;
+
+/** Matches cluster redirections, and rejected commands during connection setup. */
+export const harmlessRedisErrors =
+  /^(MOVED|ASK|NOPROTO|NOAUTH) |['`](hello|auth|info|client|setinfo|setname|maint_notifications)\b/i;

@@ -21,6 +21,7 @@ import {
   type RunResult,
   type Resources,
   type SeriesPoint,
+  type ScriptNames,
   type ServerLoad,
   type Soak,
   type TimeBlock,
@@ -55,6 +56,8 @@ export interface Round extends Pick<RunResult, 'profile' | 'excerpts' | 'serialJ
   readonly waiting: RoundWaiting;
   readonly cutOff?: CutOffClients;
   readonly lastActivity?: LastActivity;
+  /** The workers of another round may know a script in `profile` only by its hash. */
+  readonly scriptNames?: ScriptNames;
   /** Number of jobs that had to stop because their lease ended. Missing if there were none. */
   readonly cutShortJobs?: number;
   readonly assumedLeaseStops?: number;

@@ -1,7 +1,7 @@
 /** Combines what the workers saw of a user's lock: its commands by kind, and excerpts of its trouble. */
 import { sum } from '../../base/sum.js';
 import { generalized } from '../../base/placeholders.js';
-import type { CommandKind, CommandProfile, RunResult } from '../../contract/index.js';
+import type { CommandKind } from '../../contract/index.js';
 import { lengthOf, longestFirst } from '../../rules/outages.js';
 import type { Round } from '../record/round.js';
 import { controlOf } from '../record/shared.js';
@@ -9,7 +9,7 @@ import { outageExcerpt, overlapExcerpt } from './excerpts.js';
 import type { JobOverlaps } from './job-overlaps.js';
 import type { MeasuredRound } from './measure.js';
 
-type SeenTraffic = Pick<RunResult, 'profile' | 'excerpts' | 'serialJobs'>;
+type SeenTraffic = Pick<Round, 'profile' | 'scriptNames' | 'excerpts' | 'serialJobs'>;
 
 function joinedKind(all: readonly CommandKind[]): CommandKind {
   const total = (field: 'count' | 'refused' | 'failed' | 'replyUs'): number => sum(all, (one) => one[field]);
@@ -25,12 +25,17 @@ function joinedKind(all: readonly CommandKind[]): CommandKind {
   };
 }
 
-function joinedProfile(all: readonly (CommandProfile | undefined)[]): Pick<SeenTraffic, 'profile'> {
-  const kinds = all.flatMap((one) => one?.kinds ?? []);
+/** Often only one worker sends the text of a script, so its name also replaces the hash that the others report. */
+function joinedProfile(all: readonly SeenTraffic[]): SeenTraffic {
+  const scriptNames = new Map(all.flatMap((one) => one.scriptNames ?? []));
+  const kinds = all
+    .flatMap(({ profile }) => profile?.kinds ?? [])
+    .map((kind) => ({ ...kind, command: scriptNames.get(kind.command) ?? kind.command }));
   if (kinds.length === 0) return {};
   const commands = [...new Set(kinds.map(({ command }) => command))];
   const joined = commands.map((command) => joinedKind(kinds.filter((one) => one.command === command)));
-  return { profile: { jobs: sum(all, (one) => one?.jobs ?? 0), kinds: joined.sort((a, b) => b.replyUs - a.replyUs) } };
+  const jobs = sum(all, ({ profile }) => profile?.jobs ?? 0);
+  return { profile: { jobs, kinds: joined.sort((a, b) => b.replyUs - a.replyUs) }, scriptNames: [...scriptNames] };
 }
 
 export function trafficOfRound(
@@ -39,7 +44,7 @@ export function trafficOfRound(
   jobs: JobOverlaps,
 ): SeenTraffic {
   const { plan, shape } = spec;
-  const profile = joinedProfile(measured.reports.map(({ activity }) => activity?.profile));
+  const profile = joinedProfile(measured.reports.flatMap(({ activity }) => activity ?? []));
   // The clocks of several machines do not agree.
   if (plan.machines !== undefined) return profile;
   const [openNs, closeNs] = controlOf(shared).window;
@@ -59,8 +64,9 @@ export function trafficOfRun(rounds: readonly SeenTraffic[]): SeenTraffic {
   const all = rounds.flatMap(({ excerpts }) => excerpts ?? []).sort((a, b) => lengthOf(b) - lengthOf(a));
   const excerpts = ['overlap', 'outage'].flatMap((kind) => all.find((one) => one.kind === kind) ?? []);
   const serialJobs = rounds.every((round) => round.serialJobs) ? sum(rounds, (round) => round.serialJobs ?? 0) : 0;
+  const { profile } = joinedProfile(rounds);
   return {
-    ...joinedProfile(rounds.map(({ profile }) => profile)),
+    ...(profile && { profile }),
     ...(excerpts.length > 0 && { excerpts }),
     ...(serialJobs > 0 && { serialJobs }),
   };

@@ -140,16 +140,39 @@ describe('the traffic that a worker reports', () => {
     expect(worker.watch.result()!.profile!.kinds).toMatchObject([{ command: 'insert ?; select ?', refused: 1 }]);
   });
 
-  it('estimates the commands of many jobs within 2 %, and finds the key that they share', () => {
+  it('counts the commands of many jobs, and finds the key that they share', () => {
     const worker = workerOn();
     for (let at = 0; at < 20_000; at += 1) job(worker, `p:${at}`);
     const { jobs, kinds } = ended(worker).profile!;
-    const perJob = (count = 0): number => Math.round((25 * count) / jobs) / 25;
+    const perJob = (count = 0): number => count / jobs;
     expect(kinds.map((one) => [one.command, perJob(one.count), perJob(one.refused), one.commonKey?.key])).toEqual([
       ['SADD', 1, 0, 'jobs'],
       ['SET', 1, 0, undefined],
       ['DEL', 1, 1, undefined],
     ]);
+  });
+
+  it.each(['eval SCRIPT 0', 'script load SCRIPT'])('names a script whose text came late in the warm-up: %s', (load) => {
+    const worker = workerOn();
+    const script = `redis.call('incr','${load[0]}')`;
+    const sha = createHash('sha1').update(script).digest('hex');
+    worker.control.window[windowIndex.openNs] = Infinity;
+    for (let at = 0; at < 200; at += 1) worker.send(`evalsha ${sha} 0`, '-NOSCRIPT no');
+    for (const text of ['other', script]) worker.send(load.replace('SCRIPT', text), '+OK');
+    expect(ended(worker).scriptNames).toContainEqual([`EVALSHA ${sha.slice(0, 7)}`, 'script(INCR)']);
+  });
+
+  it('follows a connection beyond long messages, and keeps little of a long reply', () => {
+    const worker = workerOn();
+    const value = 'line\r\n'.repeat(100_000);
+    const inChunks = (bytes: string): string[] => bytes.match(/.{1,50000}/gs)!;
+    for (const chunk of inChunks(request('set', 'p:0', value))) worker.connection.wrote(chunk);
+    for (const command of ['get p:0', 'get p:1', 'del p:0']) worker.send(command);
+    const read = worker.connection.pending.slice(1, 3);
+    const replies = `+OK\r\n$600001\r\n${value}a\r\n$600001\r\n${value}b\r\n:1\r\n`;
+    for (const chunk of inChunks(replies)) worker.read(chunk);
+    expect(commandsOf(worker)).toEqual(['SET KEY <1> → OK', 'GET KEY → <2>', 'GET KEY → <3>', 'DEL KEY → 1']);
+    expect(JSON.stringify(read).length).toBeLessThan(10_000);
   });
 
   it('counts nothing from the warm-up', () => {

@@ -7,12 +7,19 @@ import { nowNs } from '../../base/clock.js';
 import { benchmarkRenderer, type Render } from '../../base/outside-data.js';
 import { generalized } from '../../base/placeholders.js';
 import { shortened } from '../../base/words.js';
-import type { CommandProfile, LastCall, LastTraffic, SeenCommand, StuckClients } from '../../contract/index.js';
+import type {
+  CommandProfile,
+  LastCall,
+  LastTraffic,
+  ScriptNames,
+  SeenCommand,
+  StuckClients,
+} from '../../contract/index.js';
 import { shortestOutageMs } from '../../rules/outages.js';
 import { controlIndex, windowIndex, type Control } from '../record/shared.js';
 import { CommandCounts } from './command-counts.js';
 import { textOf } from './error-log.js';
-import { exchangeTexts } from '../../backends/shared/exchange-text.js';
+import { exchangeTexts, scriptNames } from '../../backends/shared/exchange-text.js';
 import type { Exchange, ExchangeObserver } from '../../backends/shared/exchanges.js';
 import type { LockTraffic } from '../../backends/lock-traffic.js';
 import { TrafficLog, type Step, type TrafficEvent } from './traffic-log.js';
@@ -30,6 +37,7 @@ export interface WorkerActivity {
   /** Missing if lockbench does not see the lock's commands. */
   readonly events?: readonly TrafficEvent[];
   readonly profile?: CommandProfile;
+  readonly scriptNames?: ScriptNames;
 }
 
 export interface ClientState {
@@ -137,7 +145,7 @@ export class ActivityWatch implements ExchangeObserver {
     if (exchange.reply !== null && exchange.request !== null) this.#lastAnswered = exchange;
     if (this.#atEnd !== null) return;
     this.#log.add(exchange);
-    if (exchange.endNs >= this.control.window[windowIndex.openNs]) this.#counts.add(exchange);
+    this.#counts.add(exchange, exchange.endNs >= this.control.window[windowIndex.openNs]);
   }
 
   /** Notes the state if the measurement has just ended. Returns the current time, in ns. */
@@ -156,7 +164,12 @@ export class ActivityWatch implements ExchangeObserver {
     this.beforeChange();
     if (this.#atEnd === null || this.traffic === null || this.traffic.commands === 0) return this.#atEnd;
     const profile = { jobs: this.#jobs, kinds: this.#counts.list(this.#render) };
-    return { ...this.#atEnd, profile, events: this.#log.list(this.keyPrefix, this.#render) };
+    return {
+      ...this.#atEnd,
+      profile,
+      scriptNames: scriptNames(),
+      events: this.#log.list(this.keyPrefix, this.#render),
+    };
   }
 
   stateAt(endNs: number): WorkerActivity {

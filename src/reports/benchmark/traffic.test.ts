@@ -29,6 +29,22 @@ it('shows the commands that matter for each job, over all rounds, and the key th
   expect([text.includes('PING'), textOf({ ...seen, keys: 1 }).includes('nearly every')]).toEqual([false, false]);
 });
 
+it('shows a rare command if it is slow, and the number of jobs', () => {
+  const usual = ['SET', 'GET', 'DEL', 'INCR', 'DECR', 'TTL'].map((command) => kind(command, 20_000));
+  const kinds = [...usual, kind('KEYS', 5, { replyUs: 50_000 }), kind('PING', 5, { replyUs: 5000 })];
+  const text = textOf(trafficOfRun([{ profile: { jobs: 20_000, kinds } }]));
+  expect(text).toMatch(/counted in 20,000 jobs\n[^]* KEYS +0.00025 +0 % +0 % +10.0ms\n/);
+  expect(text).not.toContain('PING');
+});
+
+it('has one row for a script whose text was sent in only one round', () => {
+  const seen = trafficOfRun([
+    { profile: { jobs: 2, kinds: [kind('EVALSHA 7157921', 2)] } },
+    { profile: { jobs: 1, kinds: [kind('script(DEL)', 1)] }, scriptNames: [['EVALSHA 7157921', 'script(DEL)']] },
+  ]);
+  expect(seen).toEqual({ profile: { jobs: 3, kinds: [kind('script(DEL)', 3)] } });
+});
+
 it('says that jobs ran one after the other only if they did in every round', () => {
   expect(textOf(trafficOfRun([{ serialJobs: 40 }, { serialJobs: 60 }]))).toMatch(
     /^ours: jobs on different keys never ran[^]*All 100\s+jobs/,

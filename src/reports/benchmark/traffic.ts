@@ -11,6 +11,8 @@ import { numberCell, type Column, type Table } from '../shared/page.js';
 const mostRows = 5;
 /** A kind has a row if it has at least this share of all commands, or of the time until their replies. */
 const leastShare = 0.05;
+/** A rare kind has a row too if its replies take this many times as long as the mean of all commands. */
+const slowFactor = 3;
 /** A key is named if at least this share of the jobs use it. */
 const commonShare = 0.9;
 const longestCommand = 56;
@@ -20,7 +22,10 @@ const cut = (text: string, length: number): string => (text.length > length ? `$
 function shownKinds({ kinds }: CommandProfile): readonly CommandKind[] {
   const matters = (kind: CommandKind, field: 'count' | 'replyUs'): boolean =>
     kind[field] >= leastShare * sum(kinds, (one) => one[field]);
-  return kinds.filter((kind) => matters(kind, 'count') || matters(kind, 'replyUs')).slice(0, mostRows);
+  const main = kinds.filter((kind) => matters(kind, 'count') || matters(kind, 'replyUs')).slice(0, mostRows);
+  const meanUs = sum(kinds, ({ replyUs }) => replyUs) / sum(kinds, ({ count }) => count);
+  const slow = kinds.filter((kind) => !main.includes(kind) && kind.replyUs / kind.count >= slowFactor * meanUs);
+  return [...main, ...slow.slice(0, mostRows)];
 }
 
 function commonKeyTexts({ strategy, keys, profile }: RunResult): readonly string[] {
@@ -64,9 +69,9 @@ export function profileTables(runs: readonly RunResult[]): readonly Table[] {
     {
       kind: 'table',
       label: 'command',
-      rows: rows.map(({ command, strategy }) => ({
+      rows: rows.map(({ command, strategy, jobs }) => ({
         label: cut(command, longestCommand),
-        heading: `commands of ${strategy} under load`,
+        heading: `commands of ${strategy} under load, counted in ${countOf(jobs, 'job')}`,
       })),
       columns,
       remarks: [

@@ -41,6 +41,7 @@ const overlap = 512;
 function addressesIn(text: string, patterns: readonly RegExp[], ownHost: string): readonly string[] {
   // A Cluster leaves the host out if it is that of the replying server.
   return patterns
+    .filter((pattern) => text.search(pattern) >= 0)
     .flatMap((pattern) => [...text.matchAll(pattern)])
     .map(({ groups = {} }) =>
       addressOf({ host: groups['host'].replace(/^\??$/, ownHost), port: Number(groups['port']) }),
