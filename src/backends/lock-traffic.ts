@@ -153,7 +153,8 @@ export class LockTraffic implements Meter {
 
   #watch(socket: Socket, node: number): void {
     const isCounted = (): boolean => !this.#isStopped && !socketsOfLockbench.has(socket);
-    const exchanges = new Exchanges(this.backend, conversations[this.backend]?.(), () => this.observer, noteScripts);
+    const { backend } = this;
+    const exchanges = new Exchanges(backend, conversations[backend]?.(), () => this.observer, noteScripts, node);
     let isReplyDue = false;
     const onWrite = (text: string): void => {
       isReplyDue = true;

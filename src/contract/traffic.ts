@@ -29,6 +29,8 @@ export interface ExcerptLine {
   readonly text: string;
   readonly count: number;
   readonly lastAtMs: number;
+  /** True for the jobs that the excerpt is about and the commands that led to them, which are never left out. */
+  readonly isDecisive?: boolean;
 }
 
 /** The calls and commands that led to two holders, or that belong to an outage. */
@@ -37,6 +39,6 @@ export interface Excerpt {
   readonly fromMs: number;
   readonly untilMs: number;
   readonly lines: readonly ExcerptLine[];
-  /** The lines that are missing before the last three. */
+  /** The number of lines that were left out. */
   readonly omitted: number;
 }

@@ -216,17 +216,19 @@ function blockLines(block: Block, width: number, style: ReportStyle): readonly s
 
 const mostExcerptLines = 15;
 
-/** The short report leaves out events of a long excerpt, but not its last three. */
+/** The short report leaves out events of a long excerpt, from its end, but never a decisive one. */
 function excerptLines(trace: Trace, width: number, style: ReportStyle): readonly string[] {
   const { title, events } = trace;
   const draw = (shown: Trace['events']): readonly string[] => [
     ...titleLines(title, width, painter(style.colour)),
     ...indented(traceLines({ ...trace, events: shown }, width - 2)),
   ];
-  const gap = { time: '', text: '… more with --verbose, and in the HTML report', place: '' };
+  const gap = { time: '', text: '… some lines are left out. --verbose and the HTML report show more', place: '' };
   let lines = draw(events);
-  for (let kept = events.length - 4; style.brief && lines.length > mostExcerptLines && kept >= 0; kept -= 1)
-    lines = draw([...events.slice(0, kept), gap, ...events.slice(-3)]);
+  for (let kept = events.length - 1; style.brief && lines.length > mostExcerptLines && kept >= 0; kept -= 1) {
+    const shown = events.filter(({ isDecisive }, at) => at < kept || isDecisive === true);
+    if (shown.length < events.length) lines = draw([...shown, gap]);
+  }
   return lines;
 }
 

@@ -6,6 +6,8 @@ import type { BackendName } from '../../contract/index.js';
 
 export interface Exchange {
   readonly backend: BackendName;
+  /** The index of the server that got the request. Missing if unknown. */
+  readonly server?: number | undefined;
   readonly startNs: number;
   /** Null for a notification. */
   readonly request: WireRequest | null;
@@ -45,6 +47,7 @@ export class Exchanges {
     private conversation: Conversation | undefined,
     private readonly observer: () => ExchangeObserver | null,
     private readonly onEarlyRequest: (request: WireRequest) => void = () => {},
+    private readonly server?: number,
   ) {}
 
   get isFollowed(): boolean {
@@ -53,13 +56,13 @@ export class Exchanges {
 
   /** Returns the number of requests that are complete now. */
   wrote(bytes: string, startNs = nowNs()): number {
+    const { backend, server } = this;
     const before = this.#sent;
     for (const request of this.conversation?.sent(bytes) ?? []) {
       if (request.isForeign) this.stop();
       if (this.conversation === undefined) break;
       if (this.#sent++ < firstRequests) this.onEarlyRequest(request);
-      if (request.hasReply)
-        this.pending.push({ backend: this.backend, startNs, request, reply: null, endNs: Infinity });
+      if (request.hasReply) this.pending.push({ backend, server, startNs, request, reply: null, endNs: Infinity });
     }
     if (this.pending.length > mostBuffered.requests || Number(this.conversation?.buffered) > mostBuffered.bytes)
       this.stop();

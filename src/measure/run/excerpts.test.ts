@@ -11,8 +11,19 @@ function event(kind: Kind, client: number | null, fromMs: number, untilMs: numbe
   return { kind, client, key: 0, text: '', reply: '', repeats: 0, ...times, ...more };
 }
 const sent = (text: string, reply: string, ms: number, tookMs = 0.1, more = {}) =>
-  event('command', null, ms, ms + tookMs, { text, reply, ...more });
-const trafficOf = (...events: TrafficEvent[][]) => ({ events, clientsPerWorker: 2, windowNs: [0, 5e9] as const });
+  event('command', null, ms, ms + tookMs, {
+    text,
+    reply,
+    isAccepted: !['nil', '0', 'no reply'].includes(reply),
+    server: 0,
+    ...more,
+  });
+const trafficOf = (...events: TrafficEvent[][]) => ({
+  events,
+  clientsPerWorker: 2,
+  serverNames: ['master 1'],
+  windowNs: [0, 5e9] as const,
+});
 const textsOf = (excerpt: Excerpt | null) =>
   excerpt?.lines.map(({ who, text, count }) => `${who.join()} ${text} ×${count}`);
 
@@ -83,22 +94,104 @@ it('does not link a slow reply to an acquire that failed on another key', () => 
   );
 });
 
-it.each([
-  [[], 'which has not returned after 4.90s. Its worker sends nothing for 4.90s'],
-  [
-    [sent('SET KEY', 'nil', 110), sent('SET KEY', 'nil', 210), sent('DEL KEY', '0', 2100)],
-    '. For 2.00s, its worker sends only SET',
-  ],
-  [[sent('DEL KEY', 'no reply', 101, 4899)], 'calls release, which has not returned after 4.90s ×1'],
-])('says what the worker of a hanging release sends: %#', (commands, text) => {
-  const events = [event('release', 0, 100, null), ...commands];
-  expect(textsOf(outageExcerpt({ fromMs: 100, untilMs: 5000 }, trafficOf(events)))?.[0]).toContain(text);
+const decisiveOf = (excerpt: Excerpt | null) =>
+  excerpt?.lines.filter(({ isDecisive }) => isDecisive).map(({ who, text, atMs }) => `${atMs} ${who.join()} ${text}`);
+
+it('shows a hanging release and the repeats of a command until the last one, and does not interpret them', () => {
+  const events = [
+    event('release', 0, 100, null),
+    sent('SET KEY', 'nil', 110, 0.1, { repeats: 180, lastNs: 990e6 }),
+    sent('SET KEY', 'nil', 120),
+  ];
+  expect(outageExcerpt({ fromMs: 100, untilMs: 5000 }, trafficOf(events))?.lines).toMatchObject([
+    { text: 'ends its job, calls release, which has not returned after 4.90s', isDecisive: true },
+    { text: 'SET KEY → nil', count: 182, lastAtMs: 990 },
+  ]);
 });
 
-it('stores the start and the end of a long excerpt', () => {
-  const events = Array.from({ length: 100 }, (_, at) => sent('INCR KEY', String(at), at));
-  const { lines, omitted } = outageExcerpt({ fromMs: 0, untilMs: 100 }, trafficOf(events))!;
-  expect([lines.length, omitted, lines.slice(-4).map(({ atMs }) => atMs)]).toEqual([60, 40, [56, 97, 98, 99]]);
+it('stores the start of a long outage, the last accepted commands on the lock, and the acquire that ended it', () => {
+  const refused = Array.from({ length: 100 }, (_, at) => sent(`GET KEY ${at}`, 'nil', at));
+  const accepted = ['A', 'B', 'C', 'D'].map((name, at) => sent(`${name} KEY`, 'OK', 70.5 + at));
+  const end = [
+    sent('PING', 'PONG', 90, 0.1, { key: null }),
+    event('acquire', 0, 100, 102),
+    sent('SET KEY', 'OK', 101),
+    event('job', 0, 102, 103),
+  ];
+  const excerpt = outageExcerpt({ fromMs: 0, untilMs: 102 }, trafficOf([...refused, ...accepted, ...end]))!;
+  expect([excerpt.lines.length, excerpt.omitted, excerpt.lines[54].atMs]).toEqual([60, 47, 54]);
+  expect(decisiveOf(excerpt)).toEqual([
+    '71.5 w0 B KEY → OK',
+    '72.5 w0 C KEY → OK',
+    '73.5 w0 D KEY → OK',
+    '101 w0 SET KEY → OK',
+    '102 w0.0 starts its job',
+  ]);
+});
+
+it('gives each winning acquire its own line, also in one worker and after an earlier job of the same client', () => {
+  const set = (token: string, reply: string, ms: number) => sent(`SET KEY ${markOf(token)}`, reply, ms);
+  const events = [
+    event('acquire', 0, 1, 13),
+    set('early', 'OK', 2),
+    event('job', 1, 3, 4),
+    event('acquire', 1, 10, 12),
+    set('a', 'OK', 11),
+    set('b', 'OK', 11.5),
+    event('job', 1, 12, 20),
+    event('job', 0, 13, 20),
+  ];
+  const excerpt = overlapExcerpt([{ ...overlap, entering: 0 }], trafficOf(events));
+  expect(decisiveOf(excerpt)).toEqual([
+    '11 w0 SET KEY <2> → OK',
+    '11.5 w0 SET KEY <3> → OK',
+    '12 w0.1 starts its job',
+    '13 w0.0 starts its job',
+  ]);
+});
+
+it('takes the last reply before a job as decisive even if it is nil, and a deletion by a third worker', () => {
+  const own = [
+    event('acquire', 1, 10, 12),
+    sent('GET KEY', 'nil', 10.1),
+    sent('SET KEY', 'OK', 10.5),
+    sent('PING', 'PONG', 11, 5),
+    event('job', 1, 12, 20),
+  ];
+  const other = [event('acquire', 2, 9, 13), sent('script KEY', 'nil', 12.7), event('job', 2, 13, 21)];
+  const third = [
+    event('busy', 4, 1, 1),
+    sent('INCR KEY', '1', 11),
+    sent('DEL KEY', '1', 12.5),
+    sent('DEL KEY', '0', 12.6),
+  ];
+  expect(decisiveOf(overlapExcerpt([overlap], trafficOf(own, other, third)))).toEqual([
+    '10.5 w0 SET KEY → OK',
+    '12 w0.1 starts its job',
+    '12.5 w2 DEL KEY → 1',
+    '12.7 w1 script KEY → nil',
+    '13 w1.0 starts its job',
+  ]);
+});
+
+it('names the servers that gave each reply', () => {
+  const set = (server: number, reply: string, ms: number) => sent('SET KEY', reply, ms, 0.1, { server });
+  const events = [
+    set(0, 'no reply', 1),
+    set(1, 'nil', 1),
+    set(2, 'nil', 1),
+    event('acquire', 0, 8, 10),
+    set(2, 'OK', 9),
+    set(1, 'OK', 9),
+    event('job', 0, 10, 11),
+  ];
+  const traffic = { ...trafficOf(events), serverNames: ['master 1', 'master 2', 'master 3'] };
+  expect(textsOf(outageExcerpt({ fromMs: 0, untilMs: 10 }, traffic))).toEqual([
+    'w0 SET KEY → no reply, on master 1 ×1',
+    'w0 SET KEY → nil, on master 2 and master 3 ×2',
+    'w0 SET KEY → OK, on master 2 and master 3 ×2',
+    'w0.0 starts its job ×1',
+  ]);
 });
 
 it('numbers the values of all workers, and leaves open those that differ among the repeats of a line', () => {
@@ -108,7 +201,7 @@ it('numbers the values of all workers, and leaves open those that differ among t
     [event('busy', 2, 40, 40), sent(`DEL ${markOf('c')} ${markOf('shared')}`, '0', 30)],
   );
   expect(textsOf(outageExcerpt({ fromMs: 0, untilMs: 1000 }, traffic))?.slice(0, 3)).toEqual([
-    expect.stringContaining('its worker sends only SET'),
+    'w0.0 ends its job, calls release, which returns after 895ms ×1',
     'w0 SET <1> ? → nil ×2',
     'w1 DEL <2> <1> → 0 ×1',
   ]);

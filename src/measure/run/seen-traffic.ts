@@ -49,7 +49,12 @@ export function trafficOfRound(
   if (plan.machines !== undefined) return profile;
   const [openNs, closeNs] = controlOf(shared).window;
   const events = measured.reports.map(({ activity }) => activity?.events);
-  const traffic = { events, clientsPerWorker: plan.contenders, windowNs: [openNs, closeNs] as const };
+  const traffic = {
+    events,
+    clientsPerWorker: plan.contenders,
+    serverNames: round.nodeNames,
+    windowNs: [openNs, closeNs] as const,
+  };
   const withoutGrants = round.history.counters.grants === 0 ? [{ fromMs: 0, untilMs: (closeNs - openNs) / 1e6 }] : [];
   const outage = [...longestFirst(round.outages), ...withoutGrants].at(0);
   const excerpts = [overlapExcerpt(jobs.onOneKey, traffic), outage && outageExcerpt(outage, traffic)].flatMap(

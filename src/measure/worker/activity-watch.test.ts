@@ -15,7 +15,7 @@ import { Exchanges } from '../../backends/shared/exchanges.js';
 function workerOn(backend: BackendName = 'redis') {
   const window = Float64Array.of(0, Infinity);
   const control = { window, words: new Int32Array(64) };
-  const connection = new Exchanges(backend, conversations[backend]?.(), () => watch, noteScripts);
+  const connection = new Exchanges(backend, conversations[backend]?.(), () => watch, noteScripts, 2);
   const traffic = { commands: 1, sentNs: nowNs(), connections: new Set([connection]) };
   const watch: ActivityWatch = new ActivityWatch(control, 'p:', traffic);
   const [client, other] = [watch.addClient(0), watch.addClient(1)];
@@ -173,6 +173,24 @@ describe('the traffic that a worker reports', () => {
     for (const chunk of inChunks(replies)) worker.read(chunk);
     expect(commandsOf(worker)).toEqual(['SET KEY <1> → OK', 'GET KEY → <2>', 'GET KEY → <3>', 'DEL KEY → 1']);
     expect(JSON.stringify(read).length).toBeLessThan(10_000);
+  });
+
+  it('notes the server of a command, and whether it was accepted', () => {
+    const worker = workerOn();
+    for (const reply of ['+OK', '$-1', '-ERR no', ':0', undefined]) worker.send('del p:0', reply);
+    const { events = [] } = ended(worker);
+    expect(events.map(({ isAccepted }) => isAccepted)).toEqual([true, false, false, false, false]);
+    expect(events[0].server).toBe(2);
+  });
+
+  it('keeps the winning command of a long job, however many other jobs follow', () => {
+    const worker = workerOn();
+    for (let at = 0; at < 600; at += 1) {
+      if (at === 300) worker.send('set marked a NX', '+OK');
+      if (at === 300) worker.watch.enters(worker.other, 'holding');
+      job(worker);
+    }
+    expect(commandsOf(worker).filter((text) => text.startsWith('SET marked'))).toHaveLength(1);
   });
 
   it('counts nothing from the warm-up', () => {

@@ -67,3 +67,15 @@ it('claims no value for repeats that it has not decoded, and tells their replies
   const lines = numbered(listOf(log)).flatMap(({ kind, text, reply }) => (kind === 'job' ? [] : `${text} → ${reply}`));
   expect([...new Set(lines)]).toEqual(['SETNX k <1> → nil', 'SETNX k ? → nil', 'SETNX k <1> → 1']);
 });
+
+it('counts the repeats on each server apart, and notes when the last one began', () => {
+  const log = new TrafficLog();
+  const request = { bytes: '', commands: [['GET', 'k']], hasReply: true };
+  for (let at = 0; at < 1200; at += 1)
+    log.add({ backend: 'redis', server: at % 2, request, reply: null, startNs: at, endNs: at });
+  log.keep([]);
+  expect(listOf(log).filter(({ repeats }) => repeats > 0)).toMatchObject([
+    { server: 0, repeats: 99, lastNs: 1198 },
+    { server: 1, repeats: 99, lastNs: 1199 },
+  ]);
+});

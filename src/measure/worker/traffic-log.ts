@@ -6,7 +6,7 @@ import type { Render } from '../../base/outside-data.js';
 import { generalized } from '../../base/placeholders.js';
 import { shortestOutageMs } from '../../rules/outages.js';
 import { textOf } from './error-log.js';
-import { exchangeTexts } from '../../backends/shared/exchange-text.js';
+import { exchangeTexts, isRefusal } from '../../backends/shared/exchange-text.js';
 import type { Exchange } from '../../backends/shared/exchanges.js';
 
 /** A step of a client. `busy` and `error` are the results of an attempt, and take no time. */
@@ -35,9 +35,15 @@ export interface TrafficEvent {
   readonly reply: string;
   /** Equal events that followed within a second, and were only counted. */
   readonly repeats: number;
+  /** The start of the last repeat. Missing without repeats. */
+  readonly lastNs?: number;
+  /** The index of the server that got the command. Missing if unknown. */
+  readonly server?: number | undefined;
+  /** True if a command got a reply that is neither an error nor a refusal. */
+  readonly isAccepted?: boolean;
 }
 
-const limits = { first: 600, leadIn: 150, uncollapsed: 1000, inGap: 3000, gaps: 8 };
+const limits = { first: 600, leadIn: 150, beforeJob: 20, uncollapsed: 1000, inGap: 3000, gaps: 8 };
 const isStep = (event: Logged): event is Step => 'step' in event;
 
 /** Tells repeats from other events without decoding their commands. */
@@ -48,13 +54,15 @@ function identityOf(event: Logged): string {
   const bytes = event.request?.bytes ?? '';
   const reply = event.reply?.content;
   const outcome = reply?.kind === 'rows' && reply.cells.length > 1 ? reply.count : JSON.stringify(reply);
-  return `${second} ${isLong} ${bytes.length} ${bytes.slice(0, 24)} ${outcome}`;
+  return `${second} ${isLong} ${event.server} ${bytes.length} ${bytes.slice(0, 24)} ${outcome}`;
 }
 
 export class TrafficLog {
   #events: Logged[] = [];
   readonly #firstOfKind = new Map<string, Logged>();
-  readonly #repeats = new WeakMap<Logged, number>();
+  readonly #repeats = new WeakMap<Logged, Pick<TrafficEvent, 'repeats' | 'lastNs'>>();
+  /** The events before the latest job of each client. During a long job, its winning command leaves `#events`. */
+  readonly #beforeJob = new Map<number, readonly Logged[]>();
   #kept: Logged[] = [];
   #gaps: { readonly ns: number; readonly events: readonly Logged[] }[] = [];
   #firstLeft = limits.first;
@@ -74,13 +82,15 @@ export class TrafficLog {
   #countsAsRepeat(event: Logged): boolean {
     const identity = identityOf(event);
     const first = this.#firstOfKind.get(identity);
-    if (first !== undefined) this.#repeats.set(first, (this.#repeats.get(first) ?? 0) + 1);
+    if (first !== undefined)
+      this.#repeats.set(first, { repeats: (this.#repeats.get(first)?.repeats ?? 0) + 1, lastNs: event.startNs });
     else if (this.#firstOfKind.set(identity, event).size > limits.inGap) this.#firstOfKind.clear();
     return first !== undefined;
   }
 
   /** Ends a time of `ns` without a grant. */
   granted(ns: number, job: Step): void {
+    this.#beforeJob.set(job.client, this.#events.slice(-limits.beforeJob));
     if (ns >= shortestOutageMs * 1e6)
       this.#gaps = [...this.#gaps, { ns, events: [...this.#events, job] }]
         .sort((a, b) => b.ns - a.ns)
@@ -90,9 +100,12 @@ export class TrafficLog {
     this.#firstOfKind.clear();
   }
 
-  /** Keeps the latest events, and those that are still running. */
+  /** Keeps the latest events, those that are still running, and what led to the jobs among them. */
   keep(running: readonly Logged[]): void {
-    this.#kept.push(...this.#events, ...running);
+    for (const event of [...this.#events, ...running]) {
+      if (isStep(event) && event.step === 'job') this.#kept.push(...(this.#beforeJob.get(event.client) ?? []));
+      this.#kept.push(event);
+    }
   }
 
   list(keyPrefix: string, render: Render): readonly TrafficEvent[] {
@@ -100,7 +113,7 @@ export class TrafficLog {
     const all = new Set([...this.#kept, ...this.#gaps.flatMap(({ events }) => events)]);
     return [...all].flatMap((event): TrafficEvent | [] => {
       const { startNs, endNs } = event;
-      const common = { startNs, endNs: endNs === Infinity ? null : endNs, repeats: this.#repeats.get(event) ?? 0 };
+      const common = { startNs, endNs: endNs === Infinity ? null : endNs, repeats: 0, ...this.#repeats.get(event) };
       if (isStep(event)) {
         const text = event.step === 'error' ? render('error', textOf(event.error)) : '';
         return { ...common, kind: event.step, client: event.client, key: event.key, text, reply: '' };
@@ -111,7 +124,11 @@ export class TrafficLog {
       const kind = event.request === null ? 'notification' : 'command';
       // The values of the repeats were not compared.
       const text = common.repeats > 0 ? generalized(command) : command;
-      return { ...common, kind, client: null, key: key === undefined ? null : Number(key), text, reply };
+      const content = event.reply?.content;
+      const isAccepted =
+        content !== undefined && content.kind !== 'error' && !isRefusal(content, event.request ?? undefined);
+      const sent = { text, reply, isAccepted, server: event.server };
+      return { ...common, ...sent, kind, client: null, key: key === undefined ? null : Number(key) };
     });
   }
 }

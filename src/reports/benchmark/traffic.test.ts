@@ -59,17 +59,25 @@ function excerpt(kindOfTrouble: Excerpt['kind'], untilMs: number): Excerpt {
     text: `step ${at}${' and more'.repeat(at === 2 ? 20 : 0)}.`,
     count: 1,
     lastAtMs: at,
+    isDecisive: at === 25 || at === 39,
   }));
   return { kind: kindOfTrouble, fromMs: 0, untilMs, lines, omitted: 0 };
 }
 
-it('prints at most 15 lines of the longest outage above the tables, and all with --verbose', () => {
+it('prints at most 15 lines of the longest outage above the tables, with the decisive ones, and all with --verbose', () => {
   const seen = trafficOfRun([{ excerpts: [excerpt('outage', 1000)] }, { excerpts: [excerpt('outage', 3000)] }]);
   const blocks = textOf(seen).split('\n\n');
   const at = blocks.findIndex((block) => block.startsWith('ours: no job started for 3.00s'));
   expect([blocks[at].split('\n').length, blocks[at + 1].includes('throughput')]).toEqual([15, true]);
-  expect(blocks[at]).toMatch(/step 0\.[^]*more with --verbose[^]*step 39\.$/);
+  expect(blocks[at]).toMatch(/step 0\.[^]*step 25\.\n.*step 39\.\n.*some lines are left out.*$/);
   expect(textOf(seen, false)).toContain('step 20.');
+});
+
+it('prints all decisive lines, however many, and says how many lines were not stored', () => {
+  const { lines, ...rest } = excerpt('outage', 1000);
+  const excerpts = [{ ...rest, lines: lines.map((line) => ({ ...line, isDecisive: true })) }];
+  expect(textOf({ excerpts }).match(/step \d+|left out/g)).toEqual(lines.map((_, at) => `step ${at}`));
+  expect(textOf({ excerpts: [{ ...rest, lines, omitted: 7 }] }, false)).toMatch(/step 39\.\n +… 7 lines in between/);
 });
 
 it('shows an overlap only if it is a violation', () => {

@@ -93,13 +93,13 @@ const mostNames = 3;
 
 const secondsText = (ms: number, digits = 4): string => `${(ms / 1000).toFixed(digits)}s`;
 
-function eventOf({ atMs, who, text, count, lastAtMs }: ExcerptLine): Trace['events'][number] {
+function eventOf({ atMs, who, text, count, lastAtMs, isDecisive = false }: ExcerptLine): Trace['events'][number] {
   const names =
     who.length > mostNames
       ? `${who.slice(0, mostNames - 1).join(', ')} and ${who.length - mostNames + 1} more`
       : who.join(', ');
   const repeats = count === 1 ? '' : ` (${formatCount(count)} times, until ${secondsText(lastAtMs)})`;
-  return { time: secondsText(atMs), text: `${names}: ${text}${repeats}`, place: '' };
+  return { time: secondsText(atMs), text: `${names}: ${text}${repeats}`, place: '', isDecisive };
 }
 
 function traceOf(strategy: string, { kind, fromMs, untilMs, lines, omitted }: Excerpt): Trace {
@@ -107,8 +107,9 @@ function traceOf(strategy: string, { kind, fromMs, untilMs, lines, omitted }: Ex
     kind === 'overlap'
       ? 'the calls that led to two holders'
       : `no job started for ${formatMs(untilMs - fromMs)}, from ${secondsText(fromMs, 2)}`;
-  const gap = omitted === 0 ? [] : [{ time: '', text: `… ${countOf(omitted, 'more line')}`, place: '' }];
-  const events = lines.map(eventOf).toSpliced(-3, 0, ...gap);
+  const gap =
+    omitted === 0 ? [] : [{ time: '', text: `… ${countOf(omitted, 'line')} in between not stored`, place: '' }];
+  const events = [...lines.map(eventOf), ...gap];
   return { kind: 'trace', title: `${strategy}: ${what} (w0.1: a client of worker w0)`, events };
 }
 

@@ -31,8 +31,13 @@ export interface LabelledLines extends AnyBlock {
 export interface Trace extends AnyBlock {
   readonly kind: 'trace';
   readonly title: string;
-  /** `place` is the line of the user's code, or empty if unknown. */
-  readonly events: readonly { readonly time: string; readonly text: string; readonly place: string }[];
+  /** `place` is the line of the user's code, or empty if unknown. A shortened excerpt keeps the decisive events. */
+  readonly events: readonly {
+    readonly time: string;
+    readonly text: string;
+    readonly place: string;
+    readonly isDecisive?: boolean;
+  }[];
   /** True for the excerpt that a report shows above its tables. The short report shortens it. Default: false */
   readonly isLeading?: boolean;
   /** An animation of the events, for the HTML report. */
