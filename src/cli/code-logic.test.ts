@@ -151,6 +151,19 @@ it('the fair lock closes both of its connections', async () => {
   expect(open).toBe(0);
 });
 
+it('a fair waiter counts as stalled after a long gap between two attempts, but not after a long wait', async () => {
+  let clockMs = 0;
+  const stalls: unknown[] = [];
+  const serverAt = () => ({ run: async (...values: unknown[]) => stalls.push(values.at(-1)), listen: async () => {} });
+  async function acquire(name: string, _ttlMs: number, _waitMs: number, take: (name: string) => Promise<unknown>) {
+    for (clockMs of [1000, 1400, 1800, 2300, 2400]) await take(name);
+  }
+  const performance = { now: () => clockMs };
+  const scope = { serverAt, acquire, performance, keyPrefix: 'lock:', retryMs: 100, randomUUID: () => 'id' };
+  await load<(name: string) => Promise<unknown>>('single-fair', 'acquireInOrder', scope)('a');
+  expect(stalls).toEqual(['false', 'false', 'false', 'true', 'false']);
+});
+
 describe('Redlock', () => {
   const answers: Record<string, () => Promise<boolean>> = {
     yes: async () => true,

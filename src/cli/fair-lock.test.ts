@@ -153,6 +153,16 @@ describe.each(['ioredis', 'redis'])('with %s', (client) => {
     expect(await app.withLock(name, longMs, readMark, 10_000)).toBeNull();
   });
 
+  it('does not count the time in which a lock is held as free', async () => {
+    const [name, app] = [randomUUID(), await loadListener()];
+    const askBehindWaiter = async (): Promise<string[]> => {
+      await keepSlowWaiter(name);
+      await expect(app.withLock(name, longMs, done, 0)).rejects.toThrow('it is already held');
+      return admin.hkeys(`waiting:lock:seen:${name}`);
+    };
+    expect(await app.withLock(name, longMs, askBehindWaiter, longMs)).toEqual(['slow/1']);
+  });
+
   it('lets a waiter take a free lock out of turn only after it has stalled', async () => {
     const [name, app] = [randomUUID(), await loadListener()];
     await keepSlowWaiter(name);

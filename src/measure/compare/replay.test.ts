@@ -140,11 +140,21 @@ describe('on the simulated clock', () => {
     expect([before, now]).toMatchObject([each(0, false), each(1, true)]);
     const [old, current] = [before, now].map((costs) => ({ costs, findings: [], untested: [], strategy: {} }));
     type Tested = Parameters<typeof comparedVersions>[1];
-    const against = { accepted: [], thresholds: [] } as unknown as AgainstPlan;
-    const exact = await comparedVersions(old as unknown as Tested, current as unknown as Tested, null, against, signal);
-    expect(exact.newMistakes).toMatchObject([
+    const newBugs = async (accepted: string[]) => {
+      const against = { accepted, thresholds: [] } as unknown as AgainstPlan;
+      const exact = await comparedVersions(
+        old as unknown as Tested,
+        current as unknown as Tested,
+        null,
+        against,
+        signal,
+      );
+      return exact.newMistakes;
+    };
+    expect(await newBugs([])).toMatchObject([
       { name: 'replay-overlap', explanation: { observed: expect.stringContaining('3 times in 3 of 3 seeds') } },
     ]);
+    expect(await newBugs(['replay-overlap'])).toEqual([]);
   });
 
   it('adds seeds until they confirm a rise, and sees a job that outlasts its lease', { timeout: 180_000 }, async () => {

@@ -81,6 +81,12 @@ it('adds up the workers, and keeps what the servers have shown', async () => {
   expect(collected.round).not.toHaveProperty('cutShortJobs');
 });
 
+it('gives the checks the longest lease if it varies', async () => {
+  const round = await measure({});
+  const varying = withSpec(round, { plan: { ...round.spec.plan, longestLeaseMs: 6000 } });
+  expect(collect(varying, left).history.longestLeaseMs).toBe(6000);
+});
+
 it('has no shared cell for processes, and no count of commands in a failover', async () => {
   const failover = { processes: [], newProcessMs: null, closeMs: 4000 };
   const reports = [1, 2].map((count) => ({ commands: count, roundTrips: count }));

@@ -1,10 +1,19 @@
 import { expect, it } from 'vitest';
+import { silent } from '../../base/observer.js';
 import type { Coverage, LockFinding, Simulation, Verdict } from '../../contract/index.js';
 import { failed, latency, passed, run, undecided } from '../../reports/benchmark/testing.js';
 import { simulationText } from '../../reports/simulation/page.js';
 import { emptySearchResult } from '../../verify/findings/search.js';
 import { simulationOf, type SimulationRequest } from '../../verify/virtual-time/simulate.js';
-import { contentionOf, findingOf, needsContention, withContention, type Contention } from './contention.js';
+import {
+  contentionOf,
+  contentionTest,
+  findingOf,
+  needsContention,
+  withContention,
+  type Contention,
+  type PlanLoad,
+} from './contention.js';
 import { strategyOf } from './evaluated.testing.js';
 import { flawless } from './lock-files.testing.js';
 
@@ -34,6 +43,15 @@ it('is needed on the wall clock, unless a bug without a fault would explain ever
   expect(needsContention({ coverage, findings: [bug('paused')] })).toBe(true);
   expect(needsContention({ coverage, findings: [bug('none', false)] })).toBe(false);
   expect(needsContention({ coverage: { ...coverage, time: 'virtual' }, findings: [] })).toBe(false);
+});
+
+it.for([
+  [undefined, '3s'],
+  [5, '15s'],
+] as const)('plans %s times the usual length as %s', async ([times, duration], { signal }) => {
+  const refuse: PlanLoad = (options) => Promise.reject(new Error('not run', { cause: options }));
+  const contend = contentionTest(refuse, { servers: 'auto', image: 'unused' }, signal, silent);
+  await expect(contend({ ...flawless, strategy }, times)).rejects.toMatchObject({ cause: { duration } });
 });
 
 function simulated(
