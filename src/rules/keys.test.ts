@@ -34,3 +34,10 @@ it('free keys are one for each client of each worker, without work or pauses', (
 it('the name of a key is the prefix and its number', () => {
   expect([7, 0, 7].map(keyNames('lock:'))).toEqual(['lock:7', 'lock:0', 'lock:7']);
 });
+
+it('builds one Zipf table for all clients, and another for another number of keys', () => {
+  const before = process.memoryUsage().arrayBuffers;
+  const choosers = Array.from({ length: 20 }, (_, client) => keyChooser('zipf', 250_000, client, () => 0.999_999_999));
+  expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(10 * 2e6);
+  expect([choosers[19](), keyChooser('zipf', 7, 0, () => 0.999)()]).toEqual([249_999, 6]);
+});

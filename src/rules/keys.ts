@@ -22,12 +22,18 @@ export function keyChooser(choice: KeyChoice, keys: number, contender: number, r
     case 'uniform':
       return () => Math.floor(random() * keys);
     case 'zipf': {
-      const cumulative = new Float64Array(keys);
-      let sum = 0;
-      for (let k = 0; k < keys; k += 1) cumulative[k] = sum += 1 / (k + 1) ** zipfExponent;
-      return () => firstAbove(cumulative, random() * sum);
+      const cumulative = zipfTables.getOrInsertComputed(keys, cumulativeZipfWeights);
+      return () => firstAbove(cumulative, random() * cumulative[keys - 1]);
     }
   }
+}
+
+/** By the number of keys. The clients of a worker share a table, because it takes 8 MB for a million keys. */
+const zipfTables = new Map<number, Float64Array>();
+
+function cumulativeZipfWeights(keys: number): Float64Array {
+  let sum = 0;
+  return new Float64Array(keys).map((_, k) => (sum += 1 / (k + 1) ** zipfExponent));
 }
 
 /** A report shows at most this many keys on their own. */
