@@ -22,18 +22,32 @@ export function mainThreadTimes(pid: number): ScheduleTimes | null {
 /** The unit of the times in `/proc/PID/stat`. */
 const tickNs = 1e7;
 
-/** Returns the CPU time of the child processes of `pid` that have ended, or 0 if it cannot be read. */
-export function endedChildrenCpuNs(pid: number): number {
+/** Returns the parent of a process, its CPU time, and that of its child processes that have ended. */
+function processStat(pid: number): { parent: number; cpuNs: number; endedNs: number } | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const [userTicks, systemTicks] = stat
-      .slice(stat.lastIndexOf(')') + 2)
-      .split(' ')
-      .slice(13, 15);
-    return (Number(userTicks) + Number(systemTicks)) * tickNs;
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    const timeNs = (at: number): number => (Number(fields[at]) + Number(fields[at + 1])) * tickNs;
+    return { parent: Number(fields[1]), cpuNs: timeNs(11), endedNs: timeNs(13) };
   } catch {
-    return 0;
+    return null;
   }
+}
+
+/** Returns the CPU time of the child processes of `pid` that have ended, or 0 if it cannot be read. */
+export const endedChildrenCpuNs = (pid: number): number => processStat(pid)?.endedNs ?? 0;
+
+/** Returns the CPU time of this process and all its descendants, such as servers and workers. */
+export function processTreeCpuNs(): number | null {
+  if (processStat(process.pid) === null) return null;
+  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+  const stats = new Map(pids.map((pid) => [pid, processStat(pid)]));
+  const children = Map.groupBy(pids, (pid) => stats.get(pid)?.parent);
+  const treeNs = (pid: number): number => {
+    const { cpuNs = 0, endedNs = 0 } = stats.get(pid) ?? {};
+    return cpuNs + endedNs + sum(children.get(pid) ?? [], treeNs);
+  };
+  return treeNs(process.pid);
 }
 
 /** Returns the CPU time and the waiting time of a process, summed over all its threads. */

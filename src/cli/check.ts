@@ -23,6 +23,7 @@ import { readStored } from '../stored/file.js';
 import { readRounds, type StoredRound } from '../stored/round.js';
 import { readHistograms, readResult } from '../stored/run.js';
 import { contextOfRound } from '../measure/run/conclude.js';
+import { countedVerdicts } from '../measure/run/lock-rounds.js';
 import { lockTestsOf, verdictOf, withTest } from '../measure/run/own-locks.js';
 import { recordedRounds } from '../measure/run/round-spec.js';
 import { isEvaluated } from '../measure/run/summarise.js';
@@ -62,11 +63,12 @@ export async function checkCommand(args: Args): Promise<number> {
     const own = rounds.filter(({ round }) => round.strategy === strategy.label);
     const tested = withTest(strategy, lockTests);
     const expected = recordedRounds(plan, tested);
-    if (own.length === 0) lacks(null, `${strategy.label} was not measured`);
-    else if (own.length < expected && !result.partial)
+    const found = own.filter(({ round }) => round.sharing !== 'abandoned').length;
+    if (found === 0) lacks(null, `${strategy.label} was not measured`);
+    else if (found < expected && !result.partial)
       lacks(
         strategy.label,
-        `${expected - own.length} of ${expected} rounds were not checked, because their records are missing`,
+        `${expected - found} of ${expected} rounds were not checked, because their records are missing`,
       );
     const evaluated = own
       .filter(({ round }) => isEvaluated(round))
@@ -101,10 +103,11 @@ function evaluateRound(
   };
   const history = read(reportRows((rows) => `read ${rows} acquires`));
   const all = history.rows.count.toLocaleString('en');
-  return evaluateHistory(
+  const verdicts = evaluateHistory(
     checks,
     history,
     context,
     reportRows((rows) => `checked ${rows} of ${all} acquires`),
   );
+  return countedVerdicts(round, verdicts);
 }

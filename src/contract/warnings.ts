@@ -30,7 +30,6 @@ export interface WarningValues {
   'retry-ignored': NoValues;
   'latency-not-between-servers': NoValues;
   'cpu-contention': { readonly busyShare: number | null; readonly coreWaitShare: number | null };
-  'cpu-not-idle': { readonly busyShare: number | null };
   'server-saturated': NoValues;
   'event-loop-lag': { readonly p99Us: number | null };
   'unsteady-warmup': { readonly warmupMs: number | null };

@@ -110,6 +110,8 @@ export interface Round extends Pick<RunResult, 'profile' | 'excerpts' | 'serialJ
   readonly incidents: readonly string[];
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly interrupted: boolean;
+  /** Missing if no other lock ran at the same time. A shared round is abandoned if the CPU gets busy. */
+  readonly sharing?: 'together' | 'abandoned';
 }
 
 /** The workers' counters for one second of the measurement. Each array has one item for each worker. */

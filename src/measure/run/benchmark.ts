@@ -35,7 +35,7 @@ export async function runBenchmark(plan: Plan, options: BenchmarkOptions): Promi
         ({ locks, lockTests: records.lockTests } = await prepareLocks(run, started, records));
         for await (const workerSet of workerSetsOf(run, started, locks)) {
           records.addWarmups(await warmUp(workerSet));
-          for await (const measured of measurePhases(workerSet, options.inLongRound)) records.addMeasured(measured);
+          for await (const measured of measurePhases(workerSet, options)) records.addMeasured(measured);
         }
       } finally {
         // The finished rounds are checked even if a later round has failed.

@@ -35,19 +35,19 @@ export function showRate(observer: Observer, round: MeasuredRound): void {
  * @param turn How many rounds of this phase the lock has had with this set of workers.
  */
 export function roundSpecOf(set: WorkerSet, phase: Phase, at: number, turn: number): RoundSpec {
-  const { plan, repeat, index, store, clock, observer } = set;
+  const { plan, repeat, index, store, clock, observer, isRetry } = set;
   const { strategy, keyPrefix } = set.locks[at];
   const earlierSets = phase.generations * (repeat - 1) + index - (plan.generations - phase.generations);
   const round = earlierSets * phase.windows + turn + 1;
-  const folderName = `${keyPrefix.replace(':', '')}-${strategy.name}-${phase.name}-${round}`;
+  const folderName = `${keyPrefix.replace(':', '')}-${strategy.name}-${phase.name}-${round}${isRetry ? '-alone' : ''}`;
   return {
     ...roundBasisOf(set, at),
     ...(phase.name === 'free' && freeLoadOf(plan)),
     observer: clock.observe(observer, phase.name),
     plan: {
       ...roundPlanOf(plan, phase.name, strategy),
-      // The late-release phase uses other keys, because clients of the phase before it may still wait for the old ones.
-      keyPrefix: `${plan.keyPrefix}${keyPrefix}${phase.name === 'late' ? 'late:' : ''}`,
+      // A retry and the late-release phase use other keys, because earlier clients may still wait for the old ones.
+      keyPrefix: `${plan.keyPrefix}${keyPrefix}${phase.name === 'late' ? 'late:' : ''}${isRetry ? 'alone:' : ''}`,
       warmupMs: warmupMs(plan, set.phases, phase, turn),
     },
     phase: phase.name,

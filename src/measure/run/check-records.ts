@@ -32,7 +32,9 @@ export type Checked = { readonly label: string } & (CheckedRound | UsedServers);
 /** If Ctrl-C ends a round within this many ms of its start, and no acquire has succeeded yet, the round is discarded. */
 const leastInterruptedMs = 1000;
 
-function hasJustBegun({ interrupted, measured, history: { windowNs } }: Round): boolean {
+function hasJustBegun({ interrupted, sharing, measured, history: { windowNs } }: Round): boolean {
+  // The warm-up of an abandoned round can have violations.
+  if (sharing === 'abandoned') return false;
   return interrupted && measured.grants === 0 && (windowNs[1] - windowNs[0]) / 1e6 < leastInterruptedMs;
 }
 

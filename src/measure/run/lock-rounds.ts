@@ -1,5 +1,6 @@
 /** The rounds of one lock after their records have been checked. */
 import type { Verdict } from '../../contract/index.js';
+import { isViolation } from '../../verify/checks/shared/run-checks.js';
 import type { LoggedTally } from '../calls/figures.js';
 import type { KeyRequests } from '../record/key-log.js';
 import type { Histograms, MachineRound, Round } from '../record/round.js';
@@ -23,18 +24,30 @@ export interface LockRounds {
   readonly timed: readonly EvaluatedRound[];
   /** The rounds in which holders release too late on purpose. They test safety, and say nothing about speed. */
   readonly lateRelease: readonly EvaluatedRound[];
+  /** The abandoned rounds that had a violation. Default: none */
+  readonly abandoned?: readonly EvaluatedRound[];
 }
 
 export const noRounds: LockRounds = { timed: [], lateRelease: [] };
 
+/** Returns the verdicts of a round that count for the run. Of an abandoned round, only the violations do. */
+export const countedVerdicts = ({ sharing }: Pick<Round, 'sharing'>, all: readonly Verdict[]): readonly Verdict[] =>
+  sharing === 'abandoned' ? all.filter(isViolation) : all;
+
 export function withRound(rounds: LockRounds, added: EvaluatedRound): LockRounds {
+  if (added.round.sharing === 'abandoned') {
+    const verdicts = countedVerdicts(added.round, added.verdicts);
+    const { abandoned = [] } = rounds;
+    return verdicts.length === 0 ? rounds : { ...rounds, abandoned: [...abandoned, { ...added, verdicts }] };
+  }
   return added.round.measurement === 'late'
     ? { ...rounds, lateRelease: [...rounds.lateRelease, added] }
     : { ...rounds, timed: [...rounds.timed, added] };
 }
 
-/** Returns the rounds of both kinds, for the checks and the stored files. */
-export const allRoundsOf = ({ timed, lateRelease }: LockRounds): readonly EvaluatedRound[] => [
+/** Returns the rounds of all kinds, for the checks and the stored files. */
+export const allRoundsOf = ({ timed, lateRelease, abandoned = [] }: LockRounds): readonly EvaluatedRound[] => [
   ...timed,
   ...lateRelease,
+  ...abandoned,
 ];

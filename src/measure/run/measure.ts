@@ -58,7 +58,7 @@ export interface Measured {
 
 export interface MeasuredRound extends Pick<
   Round,
-  'incidents' | 'clientOptions' | 'series' | 'course' | 'afterFault' | 'seconds'
+  'incidents' | 'clientOptions' | 'series' | 'course' | 'afterFault' | 'seconds' | 'sharing'
 > {
   readonly spec: RoundSpec;
   readonly shared: SharedBuffers;
@@ -173,6 +173,7 @@ async function watchClients({ spec, shared, workerPool, watcher, failover }: Rou
     if (nowNs() >= window[windowIndex.openNs]) {
       begin ??= sampleUsage(servers.families);
       connections.look(nowNs());
+      spec.cpuWatch?.look(nowNs() / 1e6);
     }
     watcher.look();
     leader?.look(nowNs(), total(liveIndex.grantsInWindow), hasWaiters(shared));

@@ -3,7 +3,7 @@ import { seededRandom, shuffled } from '../../base/random.js';
 import { measureInTurns } from './by-turns.js';
 import { lightTurns, measureLightLoad } from './light-load.js';
 import type { MeasuredRound } from './measure.js';
-import { type InLongRound } from './run-options.js';
+import { type Sharing } from './run-options.js';
 import { measureTogether } from './together.js';
 import type { WorkerSet } from './worker-set.js';
 
@@ -41,11 +41,12 @@ async function measureLightLoads(
 }
 
 /** Yields each result as soon as it is measured, so that the caller keeps it if a later round fails. */
-export async function* measurePhases(set: WorkerSet, inLongRound?: InLongRound): AsyncGenerator<PhaseResult> {
+export async function* measurePhases(set: WorkerSet, sharing: Sharing = {}): AsyncGenerator<PhaseResult> {
   for (const phase of set.phases) {
     const lastRounds = new Map<string, MeasuredRound>();
-    const isShared = phase.isConcurrent === true || (phase.queueWarmupMs !== undefined && inLongRound !== undefined);
-    const rounds = isShared ? measureTogether(set, phase, inLongRound) : measureInTurns(set, phase);
+    const isShared =
+      phase.isConcurrent === true || (phase.queueWarmupMs !== undefined && sharing.inLongRound !== undefined);
+    const rounds = isShared ? measureTogether(set, phase, sharing) : measureInTurns(set, phase);
     for await (const { lock, round } of rounds) {
       lastRounds.set(lock.strategy.label, round);
       yield { kind: 'round', round };

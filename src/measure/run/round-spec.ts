@@ -9,6 +9,7 @@ import type { Observer } from '../../base/observer.js';
 import type { Round } from '../record/round.js';
 import type { RunStore } from '../record/run-folder.js';
 import { contendersInZones } from '../../rules/zones.js';
+import type { CpuWatch } from './cpu-watch.js';
 import { sum } from '../../base/sum.js';
 
 /** One phase of a run, such as the contended one. Plans and results store it under the name "measurement". */
@@ -42,6 +43,8 @@ export interface RoundSpec {
   readonly faults: readonly Fault[];
   readonly observer: Observer;
   readonly signal: AbortSignal;
+  /** Missing unless other locks are measured at the same time. */
+  readonly cpuWatch?: CpuWatch;
   /**
    * Number of mutual exclusion violations at which `--abort-on-fail` ends the round early. Infinity without that
    * option.

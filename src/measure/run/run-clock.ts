@@ -2,7 +2,7 @@
 import type { Measurement, Plan } from '../../contract/index.js';
 import { nowMs } from '../../base/clock.js';
 import type { Observer, Tick } from '../../base/observer.js';
-import { isNarrow, middleOf, repeated, sumOfRanges } from '../../base/time-range.js';
+import { isNarrow, middleOf, repeated, sumOfRanges, type TimeRange } from '../../base/time-range.js';
 import { partsOf, type RunPart } from './expected-time.js';
 
 type Phase = Measurement['name'] | 'warmup';
@@ -17,7 +17,7 @@ const phaseTitles: Readonly<Record<Phase, string>> = {
 
 export class RunClock {
   readonly #startMs = nowMs();
-  readonly #parts: readonly (RunPart & { left: number })[];
+  readonly #parts: readonly (Omit<RunPart, 'count'> & { count: number; left: number })[];
 
   constructor(private readonly plan: Plan) {
     this.#parts = partsOf(plan).map((part) => ({ ...part, left: part.count }));
@@ -29,6 +29,17 @@ export class RunClock {
 
   finished(name: RunPart['name']): void {
     for (const part of this.#parts) if (part.name === name) part.left = Math.max(0, part.left - 1);
+  }
+
+  timeOf(name: RunPart['name']): TimeRange {
+    return this.#parts.find((part) => part.name === name)!.each;
+  }
+
+  /** Adds rounds that the plan did not foresee. */
+  add(name: RunPart['name'], count: number): void {
+    const part = this.#parts.find((one) => one.name === name)!;
+    part.count += count;
+    part.left += count;
   }
 
   /** @param partMs Time since the current part of this phase began. */

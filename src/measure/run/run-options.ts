@@ -4,6 +4,7 @@ import type { Addresses, ErrorTable, Result } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Machines } from '../machines/machines.js';
 import type { AppTests } from './app-tests.js';
+import type { CpuWatch } from './cpu-watch.js';
 import type { LockTests, Searches } from './own-locks.js';
 
 export interface RunOptions {
@@ -39,6 +40,8 @@ export interface BenchmarkOptions extends RunOptions {
   readonly searches?: Searches;
   /** Default: the long round starts when this benchmark is ready */
   readonly inLongRound?: InLongRound;
+  /** The watch of all benchmarks that share the long round. Default: one for each shared round of this benchmark */
+  readonly cpuWatch?: CpuWatch;
   /** Whether to count all simulated costs of an adapter, even if no threshold needs them. Default: false */
   readonly countsCosts?: boolean;
   /** Name of the run's folder in `out`. Default: its start time, lock and seed */
@@ -48,3 +51,5 @@ export interface BenchmarkOptions extends RunOptions {
   /** Receives the lines that each lock wrote to stderr. They are not in the result, because they can contain secrets. */
   readonly onLogLines?: (lines: ReadonlyMap<string, ErrorTable>) => void;
 }
+
+export type Sharing = Pick<BenchmarkOptions, 'inLongRound' | 'cpuWatch'>;

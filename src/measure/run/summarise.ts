@@ -12,7 +12,6 @@ import {
   type RunResult,
   type StrategyPlan,
 } from '../../contract/index.js';
-import { isConcurrent } from '../../rules/waiting-load.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../../verify/checks/shared/run-checks.js';
 import { callsLoadOf } from '../calls/figures.js';
@@ -57,7 +56,7 @@ export function summarise(
 ): RunResult {
   const { freeKey, freeLockUs } = uncontendedOf(free, plan.external[strategy.backend] === undefined);
   const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
-  const { timed: rounds, lateRelease: late } = checked;
+  const { timed: rounds, lateRelease: late, abandoned = [] } = checked;
   const evaluated = allRoundsOf(checked).filter(({ round }) => isEvaluated(round));
   const histograms = mergeHistograms(rounds.map(({ histograms: one }) => one));
   const counters = Object.fromEntries(
@@ -168,7 +167,7 @@ export function summarise(
         ? null
         : harmOf(
             harm,
-            sum(rounds, (one) => one.harm),
+            sum([...rounds, ...abandoned], (one) => one.harm),
           ),
     refusedOperations: sum(rounds, (one) => one.refusedOperations),
     orphans: {
@@ -178,6 +177,7 @@ export function summarise(
     unheld: mostUnheld(rounds),
     incidents: [
       ...freeIncidents,
+      ...(abandoned.length > 0 ? ['the violations include those of a round that was abandoned on a busy CPU'] : []),
       ...rounds.flatMap(({ round }) =>
         round.incidents.map((text) => (rounds.length > 1 ? `round ${round.round}: ${text}` : text)),
       ),
@@ -187,7 +187,7 @@ export function summarise(
     ...(faults.length === 0 ? joinedSeries(rounds.map(({ round }) => round.series)) : {}),
     seriesRound: shown?.round.round ?? 1,
     repeats,
-    ...(isConcurrent(plan) && { isConcurrent: true }),
+    ...(timed.some(({ sharing }) => sharing === 'together') && { isConcurrent: true }),
     freeKey,
     freeLockUs,
     lateHolders: late.length === 0 ? null : lateHoldersOf(late, roundPlanOf(plan, 'late', strategy).ttlMs),

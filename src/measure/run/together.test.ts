@@ -6,7 +6,6 @@ import type { Measurement, RunResult } from '../../contract/index.js';
 import { openCatalogue } from '../../plan/catalogue.js';
 import { resolvePlan } from '../../plan/resolve.js';
 import { round, run } from '../../reports/benchmark/testing.js';
-import { measurementWarnings } from '../metrics/warnings/of-measurement.js';
 import { loadSpec } from '../worker/worker-context.js';
 import { allocateShared } from '../record/shared.js';
 import { comparisonsOf } from './ranking.js';
@@ -70,7 +69,7 @@ it('throws the error of the first round that fails, after the other rounds have 
     locks: plan.strategies.map((strategy) => ({ strategy, keyPrefix: '', servers })),
     workers: [[], []],
     store: { historyFolder: () => null },
-    clock: { observe: () => silent, finished() {} },
+    clock: { observe: () => silent, finished() {}, timeOf: () => [0, 0] },
     signal: new AbortController().signal,
   } as unknown as WorkerSet;
   await expect(measureTogether(set, plan.measurements[0]).next()).rejects.toThrow('setnx failed');
@@ -85,18 +84,4 @@ it('takes the interval of one long round from its blocks', () => {
   const hot: Measurement = { name: 'hot', windows: 1, generations: 1, windowMs: 1, queueWarmupMs: 1, settings: {} };
   const [{ fastest, ratio }] = comparisonsOf([lock('a', [5, 5, 5, 5]), lock('b', [10, 11, 9, 10])], [hot]);
   expect([fastest, ratio!.low > 1.5, ratio!.high < 2.5]).toEqual(['b', true, true]);
-});
-
-it.each([
-  [true, 0.51, true],
-  [true, 0.49, false],
-  [false, 0.51, false],
-])('measured together: %s, on cores that are %d busy, warns: %s', (isConcurrent, machineBusyRatio, warns) => {
-  const usual = run('a');
-  const given = {
-    ...usual,
-    ...(isConcurrent && { isConcurrent }),
-    resources: { ...usual.resources, machineBusyRatio },
-  };
-  expect(measurementWarnings(given).some(({ code }) => code === 'cpu-not-idle')).toBe(warns);
 });

@@ -26,6 +26,8 @@ export interface WorkerSet extends WorkerSetPlan {
   readonly phases: readonly Phase[];
   /** Shuffles the locks before each of their turns. */
   readonly random: Random;
+  /** True while the locks repeat a shared round that was abandoned. Default: false */
+  readonly isRetry?: boolean;
 }
 
 /** @param running Workers that have already been started. Default: new workers are started */

@@ -1,9 +1,11 @@
 /** Measures the next runs of a sweep, side by side if there are several. Each version of a lock is simulated only once. */
 import { availableParallelism } from 'node:os';
-import type { Observer } from '../../base/observer.js';
+import type { Observer, Tick } from '../../base/observer.js';
+import { sum } from '../../base/sum.js';
 import { errorCodes, LockbenchError, type Plan, type Result } from '../../contract/index.js';
 import { appTestsOf } from '../run/app-tests.js';
 import type { BenchmarkOptions, runBenchmark, testAdapters } from '../run/benchmark.js';
+import { CpuWatch } from '../run/cpu-watch.js';
 import { lockTestsOf, type LockTests } from '../run/own-locks.js';
 import type { InLongRound } from '../run/run-options.js';
 import { sharedObservers } from '../run/together.js';
@@ -16,11 +18,6 @@ function simulationKey({ strategies }: Pick<Plan, 'strategies'>): string {
   const parts = ['label', 'topology', 'client', 'options', 'envValues', 'explicitTtlMs'] as const;
   return JSON.stringify(own.map((lock) => parts.map((name) => lock[name])));
 }
-
-const asConcurrent = (result: Result): Result => ({
-  ...result,
-  runs: result.runs.map((run) => ({ ...run, isConcurrent: true })),
-});
 
 export interface SweepTools {
   readonly benchmark: typeof runBenchmark;
@@ -65,11 +62,17 @@ export class Batches {
   async measure(runs: readonly PlannedRun[], observer: Observer): Promise<readonly SweepRun[]> {
     if (runs.length === 1) return [await this.#measureOne(runs[0], { observer })];
     const observers = sharedObservers(observer, runs.length, 'runs');
-    const benchmarks = runs.map(
-      (run, at) => (inLongRound: InLongRound) =>
-        this.#measureOne(run, { observer: observers[at], inLongRound, amend: asConcurrent }),
-    );
-    return runSideBySide(benchmarks, turnsFor(runs.map(({ plan }) => plan)));
+    const cpuWatch = new CpuWatch();
+    const done = runs.map(() => 0);
+    const benchmarks = runs.map((run, at) => (inLongRound: InLongRound) => {
+      const tick = (one: Tick): void => {
+        done[at] = one.doneShare ?? 0;
+        if (!cpuWatch.signal.aborted) observers[at].tick(one);
+        else observer.tick({ ...one, label: settingsText(run.settings), doneShare: sum(done) / runs.length });
+      };
+      return this.#measureOne(run, { observer: { ...observer, tick }, inLongRound, cpuWatch });
+    });
+    return runSideBySide(benchmarks, turnsFor(runs.map(({ plan }) => plan)), () => cpuWatch.signal.aborted);
   }
 
   /** Turns lockbench's retries off for each adapter that waits or retries by itself with any of its settings. */

@@ -78,14 +78,17 @@ class Turns {
 /**
  * Runs all benchmarks to their end, even if one of them throws.
  * @param benchmarks Each calls its argument at most once. One that ends without that keeps nobody waiting.
+ * @param wasAbandoned Is asked after the long round. If it returns true, the benchmarks go on one at a time.
  */
 export async function runSideBySide<T>(
   benchmarks: readonly ((inLongRound: InLongRound) => Promise<T>)[],
   atOnce: number,
+  wasAbandoned = (): boolean => false,
 ): Promise<readonly T[]> {
-  const turns = new Turns(atOnce);
+  const [usualTurns, singleTurn] = [new Turns(atOnce), new Turns(1)];
   const [ready, measured] = [new Barrier(benchmarks.keys()), new Barrier(benchmarks.keys())];
   const runs = benchmarks.map(async (benchmark, at) => {
+    let turns = usualTurns;
     const inLongRound: InLongRound = async (measure) => {
       turns.giveBack();
       await ready.arrive(at);
@@ -93,6 +96,7 @@ export async function runSideBySide<T>(
         return await measure();
       } finally {
         await measured.arrive(at);
+        if (wasAbandoned()) turns = singleTurn;
         await turns.take();
       }
     };

@@ -36,7 +36,7 @@ const buggy: LockTest = { ...flawless, findings: [{ name: 'late-release', isMist
 const p99Of = ({ strategies }: Plan): string => strategies[0].envValues?.['P99'] ?? '';
 
 /** Each value is the p99 of its run in ms, which varies by 10 % between blocks. */
-const benchmark: typeof runBenchmark = async (plan, { searches, amend = (same) => same }) => {
+const benchmark: typeof runBenchmark = async (plan, { searches, inLongRound }) => {
   const p99 = 1000 * Number(p99Of(plan));
   const blocks = [0.9, 1.1, 0.9, 1.1, 0.9, 1.1].map((factor) => ({
     throughputHz: 1,
@@ -52,13 +52,14 @@ const benchmark: typeof runBenchmark = async (plan, { searches, amend = (same) =
   const waitUs = { ...latency(1, p99, 2 * p99), p99, max: 2 * p99 };
   const measured = run('lock', {
     env: [],
+    ...(inLongRound && { isConcurrent: true }),
     durationMs: 30_000,
     waitUs,
     lockTest,
     repeats: [{ ...round(1, 1), blocks }],
   });
   const runs = [{ ...measured, thresholds: plan.thresholds.map((one) => evaluateThreshold(one, measured)) }];
-  return amend({ ...result(runs), folder: null, exitCode: exitCodeOf(runs, false) });
+  return { ...result(runs), folder: null, exitCode: exitCodeOf(runs, false) };
 };
 
 /** @param onSearch Gets the folder of the results, and may press Ctrl-C. */

@@ -157,7 +157,7 @@ function closeTexts(all: readonly AssessedSetting[]): readonly string[] {
 
 /** On a busy machine, the table can show the machine instead of the settings, so this warning is no detail. */
 function busyTexts(all: readonly AssessedSetting[]): readonly string[] {
-  const warnings = all.flatMap(({ run }) => measurementWarnings(run)).filter(({ code }) => code === 'cpu-not-idle');
+  const warnings = all.flatMap(({ run }) => measurementWarnings(run)).filter(({ code }) => code === 'cpu-contention');
   return warnings.length === 0 ? [] : [`Warning: ${sentenceOf(warnings)}.`];
 }
 

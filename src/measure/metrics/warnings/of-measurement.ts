@@ -9,8 +9,6 @@ import { notableShare, runsWithoutLock, showsFairness, starvationWarnings, starv
 const limits = {
   runQueueWait: 0.1,
   machineBusy: 0.9,
-  /** Locks that are measured at the same time need a machine that is at most this busy. */
-  mostlyIdle: 0.5,
   eventLoopDelayUs: 20_000,
   /** Share of the median response time that late starts may cause. */
   sendDelay: 0.25,
@@ -118,8 +116,6 @@ function machineWarnings(run: RunResult): Warning[] {
   const found: Warning[] = [];
   if (limitedBy === 'machine' || coreWaitShare !== null || (busyShare ?? 0) >= limits.machineBusy)
     found.push({ code: 'cpu-contention', lock, values: { busyShare, coreWaitShare } });
-  if (run.isConcurrent && (busyShare ?? 0) > limits.mostlyIdle)
-    found.push({ code: 'cpu-not-idle', lock, values: { busyShare } });
   if (limitedBy === 'server') found.push({ code: 'server-saturated', lock, values: {} });
   if ((p99Us ?? 0) >= limits.eventLoopDelayUs) found.push({ code: 'event-loop-lag', lock, values: { p99Us } });
   if (run.grants > 0 && warmup && warmup.unsteady > 0)

@@ -162,11 +162,6 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
   'retry-ignored': fixed('--retry had no effect, because the lock has its own way of waiting'),
   'latency-not-between-servers': fixed('--latency does not delay the traffic between servers. Use --zones for that'),
   'cpu-contention': { meaning: 'the machine was so busy that the times can be inflated', text: cpuText },
-  'cpu-not-idle': {
-    meaning: 'the locks were measured at the same time, but the CPU was busy for more than half of it',
-    text: (all) =>
-      `the locks were measured at the same time, and the cores were ${range(all, 'busyShare', percent)} busy, so they may have slowed each other. Measure fewer locks, or use an idle machine`,
-  },
   'server-saturated': fixed('a server used a whole CPU core, so it may be the bottleneck'),
   'event-loop-lag': {
     meaning: "the clients' event loop lagged by at least 20 ms (p99)",
