@@ -54,3 +54,15 @@ it("lets a timer of the startup code renew the run's locks on the user's own ser
   const { runs } = await run(strategy, '1');
   expect(runs[0].profile!.kinds).toContainEqual(expect.objectContaining({ command: 'PEXPIRE', failed: 0 }));
 });
+
+it("profiles all jobs of the user's load, even if each client has its own key", async () => {
+  const strategy = file(
+    'own-keys.mjs',
+    `${client}
+    export const acquire = async (key, ttlMs) => (await redis.set(key, 'held', 'PX', ttlMs, 'NX')) === 'OK' && { key };
+    export const release = ({ key }) => redis.del(key);`,
+  );
+  const load = { workers: '1', 'key-choice': 'own', hold: '0', think: '0', operations: '1500', duration: '30s' };
+  const { runs } = await measure({ strategy, env: 'REDIS_URL', ...load }, flawless, onOwnServer);
+  expect(runs[0].profile!.jobs).toBeGreaterThan(1400);
+});

@@ -193,6 +193,21 @@ describe('the traffic that a worker reports', () => {
     expect(commandsOf(worker).filter((text) => text.startsWith('SET marked'))).toHaveLength(1);
   });
 
+  it('pauses in an uncontended round until an attempt fails, and still sees a command without a reply', () => {
+    const worker = workerOn();
+    worker.watch.nextRound(worker.control, true);
+    const client = worker.watch.addClient(0);
+    for (let at = 0; at < 1500; at += 1) job({ ...worker, client });
+    worker.watch.enters(client, 'acquiring');
+    worker.send('get p:0');
+    expect(worker.endAfter(2000).clients).toMatchObject([{ traffic: { kind: 'unanswered', command: 'GET KEY' } }]);
+    worker.watch.failed(client, null, false);
+    worker.read('$-1\r\n');
+    for (let at = 0; at < 1200; at += 1) job({ ...worker, client });
+    const { jobs, kinds } = ended(worker).profile!;
+    expect([jobs, kinds[0].count, kinds.at(-1)?.command]).toEqual([2200, 2200, 'GET']);
+  });
+
   it('counts nothing from the warm-up', () => {
     const worker = workerOn();
     worker.control.window[windowIndex.openNs] = Infinity;

@@ -132,14 +132,12 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
       (opened.meter.commands > 0 && opened.isUp() && failures().length === 0),
     hasLostServersSince: (ns) => traffic?.hasLostServersSince(ns, layoutOf(strategy) === 'quorum') ?? false,
     useFirstServer: () => opened.useFirstServer?.(),
-    watchActivity({ shared, measurement, plan: { keyPrefix, ttlMs, waitMs } }) {
+    watchActivity({ shared, measurement, endsDuringFault, plan: { keyPrefix, ttlMs, waitMs } }) {
       // Without commands to follow, a watch would only slow down the uncontended phase.
       if (traffic === null && measurement === 'free') return undefined;
       const control = controlOf(shared);
-      activity =
-        activity?.keyPrefix === keyPrefix
-          ? activity.nextRound(control)
-          : new ActivityWatch(control, keyPrefix, traffic, [ttlMs, waitMs]);
+      if (activity?.keyPrefix !== keyPrefix) activity = new ActivityWatch(control, keyPrefix, traffic, [ttlMs, waitMs]);
+      activity.nextRound(control, measurement === 'free' && endsDuringFault !== true);
       if (traffic !== null) traffic.observer = activity;
       return activity;
     },
