@@ -3,6 +3,7 @@
  * `noteProgress`. If this time exceeds a limit, the watchdog interrupts the main thread to get a stack trace. Elapsed
  * time is not used, because it would cause false alarms on a busy machine.
  */
+import { promiseHooks } from 'node:v8';
 import { LockbenchError } from '../contract/errors.js';
 import { isOwnCode, placeIn, type Place } from './user-code.js';
 
@@ -47,6 +48,13 @@ export function watchEndlessLoops(file: string, fail: (error: LockbenchError) =>
     const here = new Error();
     if (isOwnCode(here)) return;
     places.push(placeIn(here));
+    if (places.length === 1) {
+      // A loop that awaits is nearly always interrupted as its function resumes. Its next promise shows its own line.
+      const stop = promiseHooks.onInit(() => {
+        stop();
+        places.push(placeIn(new Error()));
+      });
+    }
     if (places.length < neededTraces) return;
     const [place] = places.filter((one) => one !== null).sort((one, other) => other.line - one.line);
     const where = place === undefined ? file : `${place.file}:${place.line}`;
