@@ -302,7 +302,7 @@ export interface RunResult extends Hold {
   readonly cutOff?: CutOffClients;
   /** Only if an outage lasted until the end of a round, or no client acquired the lock in it. */
   readonly lastActivity?: LastActivity;
-  /** Missing unless the lock is a user's, and lockbench can read its commands. */
+  /** Missing unless the lock has its own connections. It has no kinds if lockbench saw no command. */
   readonly profile?: CommandProfile;
   readonly excerpts?: readonly Excerpt[];
   /** The number of jobs, if none ran together with another although the load asked for that on different keys. */

@@ -7,17 +7,37 @@ import { measuredRoundOf } from './records.testing.js';
 import { trafficOfRound, trafficOfRun } from './seen-traffic.js';
 import { planOf } from './testing.js';
 
-it('cuts the excerpt of a round from its longest outage', async () => {
+it('cuts the excerpt of a round from its longest outage, with the names of its scripts and servers', async () => {
   const plan = await planOf({ strategy: 'single', workers: '1', contenders: '2', duration: '4s' });
   const events: TrafficEvent[] = [
-    { kind: 'command', client: null, key: 0, startNs: 3e9, endNs: 3e9, text: 'GET KEY', reply: 'nil', repeats: 0 },
+    {
+      kind: 'command',
+      client: null,
+      key: 0,
+      startNs: 3e9,
+      endNs: 3e9,
+      text: 'EVALSHA 7157921 KEY',
+      server: 1,
+      reply: 'nil',
+      repeats: 0,
+    },
   ];
   const measured = await measuredRoundOf(
     { ...plan, resource: 'none' },
     {
       ms: 4000,
       requests: [{ worker: 0, at: 10, wait: 1 }],
-      reports: [{ activity: { acquiredAgoMs: null, clients: [], events } }],
+      reports: [
+        {
+          activity: {
+            acquiredAgoMs: null,
+            clients: [],
+            events,
+            profile: { jobs: 1, kinds: [] },
+            scriptNames: [['EVALSHA 7157921', 'script(GET)']],
+          },
+        },
+      ],
     },
   );
   const { round } = collect(measured, {
@@ -33,8 +53,15 @@ it('cuts the excerpt of a round from its longest outage', async () => {
     { fromMs: 3200, untilMs: 3800 },
   ];
   const outages = spans.map((span) => ({ ...span, silentServers: [] })) as unknown as typeof round.outages;
-  expect(trafficOfRound({ ...round, outages }, measured, new JobOverlaps(1)).excerpts).toMatchObject([
-    { kind: 'outage', fromMs: 1000, untilMs: 3000, lines: [{ atMs: 2000, text: 'GET KEY → nil' }] },
+  expect(
+    trafficOfRound({ ...round, outages, nodeNames: ['master 1', 'master 2'] }, measured, new JobOverlaps(1)).excerpts,
+  ).toMatchObject([
+    {
+      kind: 'outage',
+      fromMs: 1000,
+      untilMs: 3000,
+      lines: [{ atMs: 2000, text: 'script(GET) KEY → nil, on master 2' }],
+    },
   ]);
 });
 

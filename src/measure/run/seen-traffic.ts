@@ -31,7 +31,7 @@ function joinedProfile(all: readonly SeenTraffic[]): SeenTraffic {
   const kinds = all
     .flatMap(({ profile }) => profile?.kinds ?? [])
     .map((kind) => ({ ...kind, command: scriptNames.get(kind.command) ?? kind.command }));
-  if (kinds.length === 0) return {};
+  if (all.every(({ profile }) => profile === undefined)) return {};
   const commands = [...new Set(kinds.map(({ command }) => command))];
   const joined = commands.map((command) => joinedKind(kinds.filter((one) => one.command === command)));
   const jobs = sum(all, ({ profile }) => profile?.jobs ?? 0);
@@ -48,7 +48,11 @@ export function trafficOfRound(
   // The clocks of several machines do not agree.
   if (plan.machines !== undefined) return profile;
   const [openNs, closeNs] = controlOf(shared).window;
-  const events = measured.reports.map(({ activity }) => activity?.events);
+  const names = new Map(profile.scriptNames);
+  const named = (text: string): string => text.replace(/^\S+ \S+/, (start) => names.get(start) ?? start);
+  const events = measured.reports.map(({ activity }) =>
+    activity?.events?.map((one) => ({ ...one, text: named(one.text) })),
+  );
   const traffic = {
     events,
     clientsPerWorker: plan.contenders,

@@ -208,6 +208,14 @@ describe('the traffic that a worker reports', () => {
     expect([jobs, kinds[0].count, kinds.at(-1)?.command]).toEqual([2200, 2200, 'GET']);
   });
 
+  it('is an empty profile without events if the lock sent no visible command', () => {
+    const worker = workerOn();
+    worker.traffic.commands = 0;
+    worker.watch.enters(worker.client, 'holding');
+    const { profile, events } = ended(worker);
+    expect([profile, events]).toEqual([{ jobs: 1, kinds: [] }, undefined]);
+  });
+
   it('counts nothing from the warm-up', () => {
     const worker = workerOn();
     worker.control.window[windowIndex.openNs] = Infinity;

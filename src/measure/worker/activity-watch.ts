@@ -171,8 +171,9 @@ export class ActivityWatch implements ExchangeObserver {
   /** Returns null if the measurement has not ended, as in a worker that crashes. */
   result(): WorkerActivity | null {
     this.beforeChange();
-    if (this.#atEnd === null || this.traffic === null || this.traffic.commands === 0) return this.#atEnd;
+    if (this.#atEnd === null || this.traffic === null) return this.#atEnd;
     const profile = { jobs: this.#jobs, kinds: this.#counts.list(this.#render) };
+    if (this.traffic.commands === 0) return { ...this.#atEnd, profile };
     return {
       ...this.#atEnd,
       profile,

@@ -32,7 +32,7 @@ import { faultFacts } from './faults.js';
 import { pointsOf, suiteOf, type SuiteTexts } from './for-ci.js';
 import { simulatedLocks, withDiagnostics } from './simulated.js';
 import { thresholdBarsOf } from './threshold-bars.js';
-import { excerptTraces } from './traffic.js';
+import { excerptTraces, unseenCommands } from './traffic.js';
 import { withViolations } from './violations.js';
 import { exactWaitsUpTo } from './waits.js';
 import { shareZones, zoneMapOf } from './zones.js';
@@ -147,7 +147,10 @@ export function timelineOf(run: RunResult): Timeline['locks'][number] {
 
 /** Puts the diagnostics of the runs around their tables. */
 export function explained(runs: readonly RunResult[], tables: readonly Block[], isSweep = false): readonly Block[] {
-  return withDiagnostics(simulatedLocks(runs, isSweep), withViolations(runs, [...excerptTraces(runs), ...tables]));
+  return withDiagnostics(
+    simulatedLocks(runs, isSweep),
+    withViolations(runs, [...excerptTraces(runs), ...tables, ...unseenCommands(runs)]),
+  );
 }
 
 export function factsBlock(title: string, facts: Facts['facts']): Facts[] {

@@ -80,6 +80,14 @@ it('prints all decisive lines, however many, and says how many lines were not st
   expect(textOf({ excerpts: [{ ...rest, lines, omitted: 7 }] }, false)).toMatch(/step 39\.\n +… 7 lines in between/);
 });
 
+it('says that it saw no commands only of a lock that was watched and showed none', () => {
+  const empty = { profile: { jobs: 9, kinds: [] } };
+  const some = { profile: { jobs: 9, kinds: [kind('SET', 9)] } };
+  const rounds = [[empty, {}], [{}], [empty, some], [{ ...empty, excerpts: [excerpt('outage', 1000)] }]];
+  const says = rounds.map((one) => textOf(trafficOfRun(one)).includes('saw no commands of ours'));
+  expect(says).toEqual([true, false, false, false]);
+});
+
 it('shows an overlap only if it is a violation', () => {
   const excerpts = [excerpt('overlap', 0)];
   const shows = (changes: RunChanges): boolean => textOf({ excerpts, ...changes }).includes('led to two holders');

@@ -1,11 +1,11 @@
 /** Shows what a user's lock sent: its commands by kind, and an excerpt where something went wrong. */
 import { sum } from '../../base/sum.js';
 import { formatCount, formatMs, formatNumber, formatPercent, formatUs } from '../../base/units.js';
-import { countOf } from '../../base/words.js';
+import { countOf, inWords } from '../../base/words.js';
 import type { CommandKind, CommandProfile, Excerpt, ExcerptLine, RunResult } from '../../contract/index.js';
 import { isExclusion, isViolation } from '../../verify/checks/shared/run-checks.js';
 import { shortNumber } from '../shared/changes.js';
-import type { Trace } from '../shared/diagnostic-blocks.js';
+import type { LabelledLines, Trace } from '../shared/diagnostic-blocks.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';
 
 const mostRows = 5;
@@ -80,6 +80,14 @@ export function profileTables(runs: readonly RunResult[]): readonly Table[] {
       ],
     },
   ];
+}
+
+/** Says why a lock has neither a profile nor an excerpt. */
+export function unseenCommands(runs: readonly RunResult[]): readonly LabelledLines[] {
+  const unseen = runs.filter(({ profile, excerpts }) => profile?.kinds.length === 0 && excerpts === undefined);
+  const names = inWords([...new Set(unseen.map(({ strategy }) => strategy))]);
+  const text = `lockbench saw no commands of ${names}, so it cannot list them. It cannot read HTTP, or what another process, thread or native add-on sends.`;
+  return unseen.length === 0 ? [] : [{ kind: 'lines', lines: [{ label: 'Commands', text }] }];
 }
 
 export function serialAnswer({ strategy, serialJobs }: RunResult): readonly string[] {
