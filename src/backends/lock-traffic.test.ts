@@ -78,6 +78,16 @@ it('counts a command once, whatever its arguments contain, and times it from its
   expect(seen[0].endNs).toBeGreaterThan(seen[0].startNs);
 });
 
+it('notes which server got a command', async () => {
+  const { traffic, sockets } = await trafficOf(['', '']);
+  const socket = connect(sockets[1].remotePort!, '127.0.0.1');
+  onTestFinished(() => void socket.destroy());
+  const seen: Exchange[] = [];
+  traffic.observer = { beforeChange() {}, ended: (one) => seen.push(one) };
+  await exchange(socket, '*1\r\n$4\r\nPING\r\n');
+  expect(seen[0].server).toBe(1);
+});
+
 it('a command that was just sent does not make its server lost', async () => {
   const { traffic, startNs } = await trafficOf(['']);
   expect(atMs(startNs / 1e6 + 49, () => traffic.hasLostServersSince(startNs, false))).toBe(false);

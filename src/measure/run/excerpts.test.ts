@@ -79,19 +79,12 @@ it('shows a reply that came after an acquire had failed, and collapses only equa
   const other = [event('job', 2, 0, 1), sent('SET KEY', 'nil', 200)];
   expect(textsOf(outageExcerpt({ fromMs: 30, untilMs: 2101 }, trafficOf(own, other)))).toEqual([
     'w0.0 starts its job ×1',
-    'w0 SET KEY → OK after 94.0ms, when an acquire had already failed ×1',
+    'w0 SET KEY → OK after 94.0ms ×1',
     'w0.1 acquire throws timed out ×1',
     'w0,w1 SET KEY → nil ×902',
     'w0 SET KEY → OK ×1',
     'w0.0 starts its job ×1',
   ]);
-});
-
-it('does not link a slow reply to an acquire that failed on another key', () => {
-  const events = [sent('SET KEY', 'OK', 30, 94), event('error', 1, 50, 50, { text: 'timed out', key: 9 })];
-  expect(textsOf(outageExcerpt({ fromMs: 0, untilMs: 2000 }, trafficOf(events)))?.[0]).toBe(
-    'w0 SET KEY → OK after 94.0ms ×1',
-  );
 });
 
 const decisiveOf = (excerpt: Excerpt | null) =>

@@ -46,7 +46,7 @@ const lengthMs = ({ atMs, endMs }: Event): number => endMs - atMs;
 const isLong = (event: Event): boolean => lengthMs(event) >= shortestOutageMs;
 
 /** @param timeOf Formats the durations in the text. */
-function wordsOf(event: Event, all: readonly Event[], timeOf: typeof formatMs): string {
+function wordsOf(event: Event, timeOf: typeof formatMs): string {
   const { kind, text, reply, endNs } = event;
   const took = timeOf(lengthMs(event));
   if (kind === 'notification') return `is notified: ${reply}`;
@@ -58,18 +58,12 @@ function wordsOf(event: Event, all: readonly Event[], timeOf: typeof formatMs): 
     const time = endNs === null ? `, which has not returned after ${took}` : `, which returns after ${took}`;
     return isLong(event) ? call + time : call;
   }
-  const isDuring = (one: Event): boolean =>
-    one.worker === event.worker && one.atMs > event.atMs && one.atMs < event.endMs;
-  if (lengthMs(event) < slowReplyMs) return `${text} → ${reply}`;
-  const isLate =
-    endNs !== null && all.some((one) => one.kind === 'error' && isDuring(one) && (event.key ?? one.key) === one.key);
-  return `${text} → ${reply} after ${took}${isLate ? ', when an acquire had already failed' : ''}`;
+  return lengthMs(event) < slowReplyMs ? `${text} → ${reply}` : `${text} → ${reply} after ${took}`;
 }
 
 /** @param decisive Groups of events that share no line with other events, and are never left out of a long excerpt. */
 function linesOf(
   events: readonly Event[],
-  all: readonly Event[],
   { clientsPerWorker: perWorker, serverNames }: RoundTraffic,
   { decisive, isPerClient }: { decisive: readonly (readonly Event[])[]; isPerClient: boolean },
 ) {
@@ -79,9 +73,9 @@ function linesOf(
   const groupOf = (event: Event): number => decisive.findIndex((group) => group.includes(event));
   // Events that differ only in their servers, durations and hidden values share a line.
   const identityOf = (event: Event): string =>
-    JSON.stringify([groupOf(event), isPerClient && whoOf(event), generalized(wordsOf(event, all, () => ''))]);
+    JSON.stringify([groupOf(event), isPerClient && whoOf(event), generalized(wordsOf(event, () => ''))]);
   const lines = [...Map.groupBy(events, identityOf).values()].map((same): ExcerptLine => {
-    const words = same.map((one) => wordsOf(one, all, formatMs)).reduce((text, next) => generalized(text, next));
+    const words = same.map((one) => wordsOf(one, formatMs)).reduce((text, next) => generalized(text, next));
     const servers = serverNames.filter((_, at) => serverNames.length > 1 && same.some(({ server }) => server === at));
     return {
       atMs: same[0].atMs,
@@ -159,7 +153,7 @@ export function overlapExcerpt(overlaps: readonly Overlap[], traffic: RoundTraff
       kind: 'overlap',
       fromMs: untilMs,
       untilMs,
-      ...linesOf(events, all, traffic, { decisive, isPerClient: true }),
+      ...linesOf(events, traffic, { decisive, isPerClient: true }),
     };
   }
   return null;
@@ -176,5 +170,5 @@ export function outageExcerpt({ fromMs, untilMs }: Span, traffic: RoundTraffic):
   const events = all.filter((one) => isIn(one) && (one.kind !== 'acquire' || isLong(one)));
   if (events.length === 0) return null;
   const decisive = decisiveEvents(after === undefined ? [] : [after], events, all, startMs);
-  return { kind: 'outage', fromMs, untilMs, ...linesOf(events, all, traffic, { decisive, isPerClient: false }) };
+  return { kind: 'outage', fromMs, untilMs, ...linesOf(events, traffic, { decisive, isPerClient: false }) };
 }

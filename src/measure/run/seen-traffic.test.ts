@@ -7,7 +7,7 @@ import { measuredRoundOf } from './records.testing.js';
 import { trafficOfRound, trafficOfRun } from './seen-traffic.js';
 import { planOf } from './testing.js';
 
-it('cuts the excerpt of a round from its longest outage, with the names of its scripts and servers', async () => {
+it('cuts the excerpt of a round from its longest outage', async () => {
   const plan = await planOf({ strategy: 'single', workers: '1', contenders: '2', duration: '4s' });
   const events: TrafficEvent[] = [
     {
@@ -16,7 +16,7 @@ it('cuts the excerpt of a round from its longest outage, with the names of its s
       key: 0,
       startNs: 3e9,
       endNs: 3e9,
-      text: 'EVALSHA 7157921 KEY',
+      text: 'GET KEY',
       server: 1,
       reply: 'nil',
       repeats: 0,
@@ -27,17 +27,7 @@ it('cuts the excerpt of a round from its longest outage, with the names of its s
     {
       ms: 4000,
       requests: [{ worker: 0, at: 10, wait: 1 }],
-      reports: [
-        {
-          activity: {
-            acquiredAgoMs: null,
-            clients: [],
-            events,
-            profile: { jobs: 1, kinds: [] },
-            scriptNames: [['EVALSHA 7157921', 'script(GET)']],
-          },
-        },
-      ],
+      reports: [{ activity: { acquiredAgoMs: null, clients: [], events } }],
     },
   );
   const { round } = collect(measured, {
@@ -56,12 +46,7 @@ it('cuts the excerpt of a round from its longest outage, with the names of its s
   expect(
     trafficOfRound({ ...round, outages, nodeNames: ['master 1', 'master 2'] }, measured, new JobOverlaps(1)).excerpts,
   ).toMatchObject([
-    {
-      kind: 'outage',
-      fromMs: 1000,
-      untilMs: 3000,
-      lines: [{ atMs: 2000, text: 'script(GET) KEY → nil, on master 2' }],
-    },
+    { kind: 'outage', fromMs: 1000, untilMs: 3000, lines: [{ atMs: 2000, text: 'GET KEY → nil, on master 2' }] },
   ]);
 });
 

@@ -48,11 +48,7 @@ export function trafficOfRound(
   // The clocks of several machines do not agree.
   if (plan.machines !== undefined) return profile;
   const [openNs, closeNs] = controlOf(shared).window;
-  const names = new Map(profile.scriptNames);
-  const named = (text: string): string => text.replace(/^\S+ \S+/, (start) => names.get(start) ?? start);
-  const events = measured.reports.map(({ activity }) =>
-    activity?.events?.map((one) => ({ ...one, text: named(one.text) })),
-  );
+  const events = measured.reports.map(({ activity }) => activity?.events);
   const traffic = {
     events,
     clientsPerWorker: plan.contenders,
