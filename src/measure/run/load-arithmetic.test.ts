@@ -173,25 +173,22 @@ describe('the keys', () => {
     expect([...pairs].sort()).toEqual(upTo(6).map((client) => `${client} ${client}`));
   });
 
-  it('differ from client to client, and follow the seed', async () => {
-    const firstKeys = async (seed: number): Promise<string[]> => {
+  it('differ from worker to worker, and follow the seed', async () => {
+    // In an open loop, a key belongs to a request. Timing decides which client of the worker takes that request.
+    const keysOfWorkers = async (seed: number): Promise<string[]> => {
       const { grants } = await runScripted(
-        // Without a job to wait for, the client that wakes first could take a whole burst.
-        { rate: 200, load: 'bursts', think: '400ms', hold: '5ms', contenders: 2 },
+        { rate: 200, load: 'bursts', think: '400ms', contenders: 2 },
         undefined,
         seed,
       );
-      return upTo(4).map((client) =>
-        grants
-          .filter((one) => one.client === client)
-          .slice(0, 3)
-          .map(({ key }) => key)
-          .join(),
+      expect(grants).toHaveLength(80);
+      return upTo(2).map((worker) =>
+        ascending(grants.filter(({ client }) => client >> 1 === worker).map(({ key }) => key)).join(),
       );
     };
-    const [first, again, other] = await Promise.all([1, 1, 2].map(firstKeys));
+    const [first, again, other] = await Promise.all([1, 1, 2].map(keysOfWorkers));
     expect(again).toEqual(first);
-    expect(new Set([...first, ...other]).size).toBe(8);
+    expect(new Set([...first, ...other]).size).toBe(4);
   });
 });
 
