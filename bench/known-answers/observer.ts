@@ -53,7 +53,7 @@ async function plainRow(clients: number): Promise<Row> {
   const rates: (readonly [plain: number, measured: number])[] = [];
   for (let turn = 0; turn < plainTurns; turn += 1) {
     const { stdout } = await promisify(execFile)(process.execPath, [fileOf('plain-loop'), String(clients)], { env });
-    rates.push([Number(stdout), Number(run(`${fileOf('same-library')} ${load} -c ${clients}`).throughputHz)]);
+    rates.push([Number(stdout), Number(run(`${fileOf('same-library')}@nodes=1 ${load} -c ${clients}`).throughputHz)]);
   }
   const ratio = ratioInterval(rates.map(([plain, measured]) => measured / plain));
   return rowOf(`one server, ${clients} clients: throughput`, median(rates.map(([plain]) => plain)), ratio);
