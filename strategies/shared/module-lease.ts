@@ -7,7 +7,7 @@ export class ModuleLease extends Lease {
   isAssumed = false;
   isRenewalAssumed = false;
   givenTtlMs: number | undefined;
-  /** What the lock's `acquire` has returned. */
+  /** The value that the lock's `acquire` has returned. */
   handle: LockFacts = {};
   /** The latest `expiresAt` that was read from the handle. */
   expiresAt: number | undefined;

@@ -1,4 +1,4 @@
-/** What the workers of a benchmark must know about their run to hide values and to guard the user's server. */
+/** Tests that workers get the run's secret and key prefix, which they need to hide values and to guard the user's server. */
 import { afterAll, expect, it } from 'vitest';
 import type { Plan } from '../../contract/index.js';
 import { privateServers } from '../../servers/private.testing.js';

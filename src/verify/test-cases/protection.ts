@@ -4,7 +4,7 @@ import { lateMs, longMs } from './faults.js';
 import type { LockProfile, TestCaseHistory } from './history.js';
 import type { TestCase, TestCaseFault } from './test-case.js';
 
-/** What happened to the first job of a test case. */
+/** The outcome of the first job of a test case. */
 export interface Hold {
   /** The step at which the job started. */
   readonly step: number;
