@@ -150,7 +150,6 @@ async function main(): Promise<number> {
       seed,
       env: title.startsWith('One') ? 'REDIS_URL' : 'REDIS_URLS',
       workers: '1',
-      stories: '0',
       ...(Object.keys(load).length > 0 ? shortRounds : { duration: '3s', repeat: values.quick ? '1' : '6' }),
     };
     const plan = resolvePlan(options, await openCatalogue(options), 0);
@@ -158,6 +157,7 @@ async function main(): Promise<number> {
       out: join(root, 'results'),
       observer: progress,
       signal: interruption.signal,
+      searches: 'never',
     });
     const page = { ...runPage(result), title };
     summaries.push(speedSummary(title, result));
