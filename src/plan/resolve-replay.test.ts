@@ -132,9 +132,13 @@ it('does not ask for the duration again when it reads the file of a plan for the
 it.each([
   [gzipSync('time,key'), /is compressed with gzip/, /gunzip -c/],
   ['PK\x03\x04', /is a zip archive/, /unzip/],
-  ['{"time":1799138980,"key":"a"}', /has JSON lines/, /jq -r '\[/],
-  ['[\n {"time":1799138980}]', /is a JSON array/, /jq -r '.\[\] \| \[/],
-])('says what a file is that is not CSV, and how to convert it: %#', async (content, message, hint) => {
+  ['[\n {"time":1799138980}]', /is a JSON array/, /jq -c '.\[\]'/],
+  ['[\n{"time":1799138980,"key":"a"},\n{"time":1799138981,"key":"a"}\n]', /is a JSON array/, /jq -c '.\[\]'/],
+  ['{\n  "time": 1799138980,\n  "key": "a"\n}', /several lines for each object/, /jq -c \. /],
+  ['api-1  | {"time":"08:00:00","key":"a"}', /a text before each object/, /grep -o/],
+  ['-[ RECORD 1 ]--\ntime | 08:00:00\nkey  | a', /psql's expanded display/, /psql --csv/],
+  ['time=08:00:00 msg="got it, finally" key=a', /is logfmt/, /as CSV or as JSON lines/],
+])('says what a file is that has another format, and how to convert it: %#', async (content, message, hint) => {
   await expect(planOf({ load: write('other.csv', content) })).rejects.toMatchObject({
     message: expect.stringMatching(message),
     hint: expect.stringMatching(hint),

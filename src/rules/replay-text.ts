@@ -40,9 +40,14 @@ export function replayLines(replay: Replay | undefined): string[] {
   const spread = "the file's times are whole seconds, so the requests of each second are spread evenly over it";
   const gaveUp = recorded?.gaveUp ?? 0;
   const drawn = `${countOf(gaveUp, 'request')} gave up in the recording: a job's length is drawn from the other rows`;
+  const { skippedLines = 0 } = replay;
+  const lacking = replay.hasDurations || recorded ? 'the key, or with neither a wait nor a duration' : 'the key';
   return [
     `replay of ${part}${pace}${source}`,
     ...(moment === 'requested' && recorded !== undefined ? [] : [startTexts[moment]]),
+    ...(skippedLines > 0
+      ? [`skipped ${formatCount(skippedLines)} ${plural(skippedLines, 'line')} without ${lacking}`]
+      : []),
     ...(gaveUp > 0 ? [drawn] : []),
     ...(isSpread ? [spread] : []),
   ];

@@ -36,6 +36,14 @@ describe('the part', () => {
     ]);
   });
 
+  it('says how many lines of a log were skipped, and why', () => {
+    const { replay } = chooseReplay(fileOf([0, 1], 'ab'));
+    expect(replayLines({ ...replay, skippedLines: 1 })).toContain('skipped 1 line without the key');
+    expect(replayLines({ ...replay, skippedLines: 1200, hasDurations: true })).toContain(
+      'skipped 1,200 lines without the key, or with neither a wait nor a duration',
+    );
+  });
+
   it('masks the names of its keys, but keeps them apart', () => {
     const file = fileOf([0, 1], 'ab');
     const keys = ['password=one', `redis://me:${'x'.repeat(300)}@db`, 'password=two'];

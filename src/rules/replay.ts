@@ -18,7 +18,7 @@ export interface Traffic {
   readonly gaveUp: Uint8Array | null;
   /** The times as the file spells them. */
   readonly timeTexts: readonly string[];
-  readonly source: Pick<Replay, 'columns' | 'moment' | 'waitColumn' | 'isSpread'>;
+  readonly source: Pick<Replay, 'columns' | 'moment' | 'waitColumn' | 'isSpread' | 'skippedLines'>;
 }
 
 export interface TrafficFile extends Pick<Replay, 'file' | 'sha256'> {

@@ -35,8 +35,14 @@ export interface AmountColumn {
   readonly unitMs: number | undefined;
   /** What the values are, such as "duration". */
   readonly role: string;
-  /** True in a file with semicolons, where `1.234` may mean 1234. */
+  /** True in a file with semicolons or decimal commas, where `1.234` may mean 1234. */
   readonly mayGroupByPoint: boolean;
+}
+
+/** Returns whether a time or a number can be read only with a decimal comma. */
+export function hasDecimalComma(text: string): boolean {
+  if (!text.includes(',')) return false;
+  return /:\d\d,\d/.test(text) || !numberPatterns['.'].test(amountPattern.exec(text)?.[1] ?? '');
 }
 
 /** Takes the decimal mark from the first value that has only one reading. */

@@ -18,6 +18,16 @@ export class BadCell extends Error {
   }
 }
 
+/** A refusal with its own advice. */
+export class TrafficRefusal extends Error {
+  constructor(
+    message: string,
+    readonly hint: string,
+  ) {
+    super(message);
+  }
+}
+
 /** A number without a unit, which `--columns` can add. */
 export class MissingUnit extends BadCell {}
 

@@ -2,24 +2,20 @@
 import { isEmpty } from './amounts.js';
 import { BadCell, quoted, quotedName } from './bad-cell.js';
 import { isClearName, wordsOf, type Role } from './column-names.js';
-import type { Layout } from './columns.js';
+import { UnclearColumns, unusedOf, type Layout } from './columns.js';
 import { hasOffset, isMoment, isZone } from './dates.js';
-import { forEachRow, hasOnlyNames, headRows, isValue, type Column, type Row, type Table } from './table.js';
+import { reportsFailure, watchColumn } from './one-request.js';
+import { hasOnlyNames, headRows, isValue, lineAt, type Column, type Row, type Table } from './table.js';
 
-export const mostLines = 2_000_000;
 const mostTitles = 20;
 /** Rows without a key would otherwise make one hot key. */
-const noKey = /^(-|null|\\N)$/i;
+const noKey = /^(|-|null|\\N)$/i;
+const isZero = /^0[0.,:]* ?\p{L}*$/u;
 
 /** The duration of a request that gave up is empty. */
-export type Cells = Readonly<Record<Role, string[]>>;
-
-/** Returns the number of the line that contains a position. */
-export function lineAt(text: string, position: number): number {
-  let line = 1;
-  for (let at = text.indexOf('\n'); at >= 0 && at < position && line <= mostLines; at = text.indexOf('\n', at + 1))
-    line += 1;
-  return line;
+export interface Cells extends Readonly<Record<Role, string[]>> {
+  /** The number of lines of a JSON log that are not requests. */
+  skipped: number;
 }
 
 const misplacedHeader = (text: string, position: number, problem: string): Error =>
@@ -30,13 +26,14 @@ export function refuseRowsAbove(text: string, { header, titles }: Table, { time 
   if (header === undefined) return;
   if (titles.some(({ cells }) => cells.length > 1 && cells.includes(time.header)))
     throw misplacedHeader(text, header.from, 'that differs from the first one');
-  const isRequest = ({ cells }: Row): boolean => cells.length > 1 && isValue(cells[time.index] ?? '');
-  if (titles.length > mostTitles || titles.some(isRequest))
+  const hasTime = ({ cells }: Row): boolean => cells.length > 1 && isValue(cells[time.index] ?? '');
+  if (titles.length > mostTitles || titles.some(hasTime))
     throw misplacedHeader(text, header.from, 'with rows above it');
 }
 
 /** Throws if the row at a position, which could not be read, is a header. */
 export function refuseSecondHeader(text: string, { header, delimiter }: Table, position: number): void {
+  if (delimiter === null) return;
   const [row] = headRows(text.slice(position), delimiter);
   const isName = (cell: string): boolean => isClearName(cell) || header?.cells.includes(cell) === true;
   if (!hasOnlyNames(row) || !row.cells.some(isName)) return;
@@ -49,17 +46,26 @@ function zoneColumn({ columns }: Table, { time }: Layout): Column | undefined {
   return columns.find((one) => /zone|tz|offset/.test(wordsOf(one)) && isZone(one.sample));
 }
 
+/** Returns whether a line of a service's log is a request. A child logger puts the key on the job's other lines too. */
+function isRequest(cells: Row['cells'], { key, wait, duration }: Layout): boolean {
+  const has = (column?: Column): boolean => column !== undefined && !isEmpty(cells[column.index] ?? '');
+  return !noKey.test(cells[key.index] ?? '') && ((wait ?? duration) === undefined || has(wait) || has(duration));
+}
+
 /** @param positions Receives the position in the text of each data row. */
-export function cellsOf(text: string, table: Table, layout: Layout, positions: number[]): Cells {
+export function cellsOf(table: Table, layout: Layout, positions: number[]): Cells {
   const { delimiter, header, columns } = table;
   const { time, key, duration, wait } = layout;
   const zone = zoneColumn(table, layout);
-  const all: Cells = { time: [], key: [], duration: [], wait: [] };
-  const dataAt = header?.to ?? 0;
-  forEachRow(text.slice(dataAt), delimiter, ({ cells, from, hasBrokenQuotes }) => {
+  const all: Cells = { time: [], key: [], duration: [], wait: [], skipped: 0 };
+  const unused = unusedOf(table, layout).map((column) => ({ column, watch: watchColumn(column, layout) }));
+  // This is thrown last, because a later row can show the true cause, such as a line for each acquire.
+  let incomplete: BadCell | undefined;
+  table.forEachRow(({ cells, from, hasBrokenQuotes }) => {
     // Exports that were joined repeat their header.
     if (header?.cells.length === cells.length && header.cells.every((name, at) => name === cells[at])) return;
-    const row = positions.push(dataAt + from) - 1;
+    if (delimiter === null && !isRequest(cells, layout)) return void (all.skipped += 1);
+    const row = positions.push(from) - 1;
     const fail = (problem: string) => new BadCell(row, null, problem);
     if (hasBrokenQuotes) throw fail('has a quotation mark that is not closed, or not doubled');
     if (cells.length > columns.length)
@@ -70,17 +76,22 @@ export function cellsOf(text: string, table: Table, layout: Layout, positions: n
       throw fail(
         `has another time zone in ${quotedName(zone.name)} than ${quoted(zone.sample)}. Export all times in UTC, or with their offset`,
       );
+    for (const { column, watch } of unused) if (cells[column.index]) watch(cells[column.index]);
     const cellOf = ({ index }: Column, role: string): string => {
-      if (!cells[index]) throw fail(`has no ${role}. Complete the row, or delete it`);
+      if (!cells[index] || (role === 'key' && noKey.test(cells[index])))
+        incomplete ??= fail(`has no ${role}. Complete the row, or delete it`);
       return cells[index];
     };
     all.time.push((time.date === undefined ? '' : `${cellOf(time.date, 'date')} `) + cellOf(time, 'time'));
-    if (noKey.test(cells[key.index])) throw fail('has no key. Complete the row, or delete it');
     all.key.push(cellOf(key, 'key'));
     if (wait !== undefined) all.wait.push(cellOf(wait, 'wait'));
     if (duration === undefined) return;
-    const hasGivenUp = wait !== undefined && isEmpty(cells[duration.index] ?? '');
+    const held = cells[duration.index] ?? '';
+    const hasFailed = isZero.test(held) && unused.some(({ column }) => reportsFailure(column, cells[column.index]));
+    const hasGivenUp = wait !== undefined && (isEmpty(held) || hasFailed);
     all.duration.push(hasGivenUp ? '' : cellOf(duration, 'duration'));
   });
+  if (incomplete !== undefined) throw incomplete;
+  if (positions.length === 0) throw new UnclearColumns('no line has the key together with the wait or the duration');
   return all;
 }

@@ -18,11 +18,18 @@ const noTime = /\b(id|pid|index|status|code|level|port|bytes|size|count|attempts
 
 type Headed = Pick<Column, 'header'>;
 
+/** Matches the headers that tools give to the size of a group, such as `count(*)`, `doc_count` or `num_requests`. */
+const counts =
+  /^((docs?|rows?|records?|requests?|events?|locks?) )?(count|cnt)$|^((count|number) of |num |n |total )?(records|rows|requests|events|hits|calls|locks|acquires|acquisitions|occurrences)( total)?$/;
+
 const allWords = ({ header }: Headed): readonly string[] =>
   header
     .replace(/([a-z])([A-Z])/g, '$1 $2')
     .toLowerCase()
     .match(/\p{L}+/gu) ?? [];
+
+/** Returns the words of a cell in lower case, such as `lock acquired` for `lockAcquired`. */
+export const wordsIn = (cell: string): string => allWords({ header: cell }).join(' ');
 
 /** Returns the words of a header in lower case, without its unit. */
 export const wordsOf = (column: Headed): string =>
@@ -44,7 +51,10 @@ export const isNamed = (role: Role, column: Column): boolean =>
 export const isClearName = (header: string): boolean =>
   Object.values(clearNames).some((pattern) => pattern.test(wordsOf({ header })));
 
+export const countsRequests = (column: Column): boolean => counts.test(wordsOf(column)) && isAmount(column.sample);
+
 function mayBeTime(column: Column): boolean {
+  if (countsRequests(column)) return false;
   const hasUnit = unitOfHeader(column) !== undefined;
   if (wordsOf(column) === '') return hasUnit || (column.index > 0 && isAmount(column.sample));
   return (hasUnit || isAmount(column.sample) || isTime(column.sample)) && !noTime.test(wordsOf(column));

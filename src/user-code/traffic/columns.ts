@@ -116,7 +116,7 @@ export function columnsHint(table: Table): string {
   ].join('\n');
 }
 
-function unusedOf({ columns }: Table, { time, key, duration, wait }: Choice): readonly Column[] {
+export function unusedOf({ columns }: Table, { time, key, duration, wait }: Choice): readonly Column[] {
   const used = [time, time?.date, key, duration, wait].map((one) => one?.index);
   return columns.filter(({ index }) => !used.includes(index));
 }

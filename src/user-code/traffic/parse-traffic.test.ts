@@ -1,8 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { columnsOption } from '../../rules/replay.js';
+import type { TrafficRefusal } from './bad-cell.js';
 import type { ColumnOptions } from './columns.js';
-import { parseTraffic, type TrafficRefusal } from './parse-traffic.js';
+import { parseTraffic } from './parse-traffic.js';
 
 const timesOf = (header: string, ...times: string[]): number[] => [
   ...parseTraffic([`${header}\tkey`, ...times.map((time) => `${time}\ta`)].join('\n')).atMs,
@@ -133,6 +134,18 @@ describe('durations', () => {
     ['duration_s', '86401', /more than 24 hours/],
   ])('refuses the column %s with %s', (header, job, message) => expect(() => jobsOf(header, job)).toThrow(message));
 
+  it.each([
+    ['08:00:00,5', '1.211', '2', /"1.211" is ambiguous/],
+    ['08:00:00.5', '1.211', '0,5', /"1.211" is ambiguous/],
+    ['08:00:00.5', '0,5', '1.211', /"1.211" is ambiguous/],
+    ['08:00:00,5', '0.211', '2', /accepted/],
+    ['08:00:00.5', '1.211', '1,000.5', /accepted/],
+    ['Jan 5, 2027 @ 08:00:00.5', '1.211', '2', /accepted/],
+  ])('asks only if the other columns leave doubt: %s, %s and %s', (time, held, wait, message) => {
+    const text = `t\tk\td\tw\tprice\n${time}\ta\t${held}\t${wait}\t0,5`;
+    expect(refusalOf(text, { columns: 'requested=t,key=k,duration=d:ms,wait=w:ms' })).toMatch(message);
+  });
+
   it('reads a point as a decimal mark in a file with commas', () => {
     expect([...parseTraffic('time_s,key,duration_s\n1,a,1.250').jobsMs!]).toEqual([1250]);
   });
@@ -158,6 +171,7 @@ describe('columns', () => {
     ['Lock requests, production\nExported,2027-01-05 08:00\n\ntime,key,host\n08:00:00,a,b', ['time', 'key']],
     [' time | key \n------+-----\n 08:00:00 | a\n(1 row)', ['time', 'key']],
     ['+---+---+\n| time | key |\n+---+---+\n| 08:00:00 | a |\n+---+---+\n1 row in set (0.01 sec)', ['time', 'key']],
+    ['Timing is on.\n time | key \n 08:00:00 | a\n(1 row)\n\nTime: 1204.5 ms (00:01.205)', ['time', 'key']],
     ['time,key\n----,---\n08:00:00,a\n\n(1 rows affected)', ['time', 'key']],
     ['| time | key |\n| --- | --- |\n| 08:00:00 | a |', ['time', 'key']],
     ['time,key,ua\n1799138980,a,"Mozilla/5.0 (Linux; U; Android; en-us; wv)"', ['time', 'key']],

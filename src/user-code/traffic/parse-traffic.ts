@@ -1,42 +1,32 @@
-/** Turns the text of a CSV file into requests in time order. */
+/** Turns the text of a CSV file or of JSON lines into requests in time order. */
 import { seededRandom } from '../../base/random.js';
 import { formatCount } from '../../base/units.js';
 import type { Traffic } from '../../rules/replay.js';
-import { amountsMs, isAmount, numericTimesMs, refuseRounded } from './amounts.js';
-import { BadCell, MissingUnit } from './bad-cell.js';
-import { cellsOf, lineAt, mostLines, refuseRowsAbove, refuseSecondHeader, type Cells } from './cells.js';
+import { amountsMs, hasDecimalComma, isAmount, numericTimesMs, refuseRounded } from './amounts.js';
+import { BadCell, MissingUnit, TrafficRefusal } from './bad-cell.js';
+import { cellsOf, refuseRowsAbove, refuseSecondHeader, type Cells } from './cells.js';
 import { columnsHint, layoutOf, UnclearColumns, type ColumnOptions, type Layout } from './columns.js';
 import { momentsMs } from './dates.js';
-import { tableOf } from './table.js';
+import { hasJsonLines, tableOfJsonLines } from './json-lines.js';
+import { refuseRepeatedRows } from './one-request.js';
+import { lineAt, mostLines, tableOf, type Table } from './table.js';
 
 const longestJobMs = 86_400_000;
-
-/** A refusal with its own advice. */
-export class TrafficRefusal extends Error {
-  constructor(
-    message: string,
-    readonly hint: string,
-  ) {
-    super(message);
-  }
-}
 
 /** Throws an error whose message names the line, if the text is not valid. */
 export function parseTraffic(original: string, options: ColumnOptions = {}): Traffic {
   const text = original.replace(/\r\n?/g, '\n');
   if (lineAt(text, text.length - 1) > mostLines)
     throw new Error(`the file has more than ${formatCount(mostLines)} lines. Export a shorter period`);
-  const table = tableOf(text);
+  const table = hasJsonLines(text) ? tableOfJsonLines(text) : tableOf(text);
   const positions: number[] = [];
   try {
     const layout = layoutOf(table, options);
     refuseRowsAbove(text, table, layout);
-    return trafficOf(
-      cellsOf(text, table, layout, positions),
-      layout,
-      table.delimiter === ';',
-      table.header !== undefined || options.columns !== undefined,
-    );
+    const cells = cellsOf(table, layout, positions);
+    refuseRepeatedRows(text, positions, cells.time);
+    const hasNames = table.header !== undefined || options.columns !== undefined;
+    return trafficOf(cells, layout, mayGroupByPointIn(table, cells), hasNames);
   } catch (cause) {
     if (cause instanceof UnclearColumns) throw new TrafficRefusal(cause.message, columnsHint(table));
     if (!(cause instanceof BadCell)) throw cause;
@@ -47,6 +37,10 @@ export function parseTraffic(original: string, options: ColumnOptions = {}): Tra
       : new Error(message, { cause });
   }
 }
+
+/** JSON always has decimal points. */
+const mayGroupByPointIn = ({ delimiter }: Table, { time, duration, wait }: Cells): boolean =>
+  delimiter === ';' || (delimiter !== null && [time, duration, wait].some((texts) => texts.some(hasDecimalComma)));
 
 const inOrder = (timesMs: Float64Array): number[] => Array.from(timesMs.keys()).sort((a, b) => timesMs[a] - timesMs[b]);
 
@@ -109,6 +103,7 @@ function trafficOf(cells: Cells, layout: Layout, mayGroupByPoint: boolean, hasNa
       ...(moment !== 'requested' && { moment }),
       ...(wait && { waitColumn: wait.text }),
       isSpread,
+      ...(cells.skipped > 0 && { skippedLines: cells.skipped }),
     },
   };
 }

@@ -15,6 +15,7 @@ export interface Column {
 }
 
 export interface Row {
+  /** A line of JSON has gaps for the fields that it lacks. */
   readonly cells: readonly string[];
   /** The positions in the text at which the row begins and ends. */
   readonly from: number;
@@ -23,26 +24,40 @@ export interface Row {
 }
 
 export interface Table {
-  readonly delimiter: string;
+  /** Null for JSON lines. */
+  readonly delimiter: string | null;
   /** Undefined if the file has no header. */
   readonly header: Row | undefined;
   /** The rows above the header. */
   readonly titles: readonly Row[];
   readonly columns: readonly Column[];
+  /** Calls `visit` for each row below the header. */
+  forEachRow(visit: (row: Row) => void): void;
 }
 
-/** The rules that SQL clients and Markdown draw in a table, and the count that SQL clients put below the last row. */
-const decoration = /^([:+]?---[-+:]*|\(\d+ rows?( affected)?\)|\d+ rows? in set \(.*\))$/;
+export const mostLines = 2_000_000;
+
+/** Returns the number of the line that contains a position. */
+export function lineAt(text: string, position: number): number {
+  let line = 1;
+  for (let at = text.indexOf('\n'); at >= 0 && at < position && line <= mostLines; at = text.indexOf('\n', at + 1))
+    line += 1;
+  return line;
+}
+
+/** The rules that SQL clients and Markdown draw in a table, and the count and time that SQL clients put below the last row. */
+const decoration = /^([:+]?---[-+:]*|\(\d+ rows?( affected)?\)|\d+ rows? in set \(.*\)|Time: [\d.,]+ ms.*)$/;
 
 /** Calls `visit` for each row that has content. Lines must end in `\n`. */
-export function forEachRow(text: string, delimiter: string, visit: (row: Row) => void): void {
+function forEachRow(text: string, delimiter: string, visit: (row: Row) => void, start = 0): void {
   // Only a run with `--load FILE` should pay for loading the package.
   const papa = createRequire(import.meta.url)('papaparse') as typeof Papa;
-  let from = 0;
-  papa.parse<string[]>(text, {
+  let from = start;
+  papa.parse<string[]>(text.slice(start), {
     delimiter,
     newline: '\n',
-    step({ data, errors, meta: { cursor: to } }) {
+    step({ data, errors, meta: { cursor } }) {
+      const to = start + cursor;
       const cells = data.map((cell) => cell.trim());
       while (cells.at(-1) === '') cells.pop();
       if (cells.some((cell) => cell !== '' && !decoration.test(cell)))
@@ -74,6 +89,10 @@ function columnsOf(headers: readonly string[], rows: readonly Row[]): readonly C
   });
 }
 
+function csvTable(text: string, delimiter: string, parts: Pick<Table, 'header' | 'titles' | 'columns'>): Table {
+  return { delimiter, ...parts, forEachRow: (visit) => forEachRow(text, delimiter, visit, parts.header?.to) };
+}
+
 export function tableOf(text: string): Table {
   if (!/\S/.test(text)) throw new Error('the file is empty');
   const heads = delimiters.map((delimiter) => ({ delimiter, rows: headRows(text, delimiter) }));
@@ -86,13 +105,14 @@ export function tableOf(text: string): Table {
   const widest = headed.toSorted((a, b) => b.header.cells.length - a.header.cells.length).at(0);
   if (widest !== undefined) {
     const { delimiter, rows, header, at } = widest;
-    return { delimiter, header, titles: rows.slice(0, at), columns: columnsOf(header.cells, rows.slice(at + 1)) };
+    const columns = columnsOf(header.cells, rows.slice(at + 1));
+    return csvTable(text, delimiter, { header, titles: rows.slice(0, at), columns });
   }
   const bare = heads.find(({ rows: [top] }) => top?.cells.length > 1 && top.cells.some(isValue));
   if (bare !== undefined) {
     const { delimiter, rows } = bare;
     const headers = rows[0].cells.map(() => '');
-    return { delimiter, header: undefined, titles: [], columns: columnsOf(headers, rows) };
+    return csvTable(text, delimiter, { header: undefined, titles: [], columns: columnsOf(headers, rows) });
   }
   if (heads.some(({ rows }) => rows.some(({ cells }) => cells.length > 1)))
     throw new Error('the file has no requests directly below a header');

@@ -4,17 +4,15 @@ import { resolve } from 'node:path';
 import { decodeText, readSmallBytes, whyUnreadable } from '../../base/small-file.js';
 import { LockbenchError, type Plan, type Replay, type ReplayedRequests } from '../../contract/index.js';
 import { columnsOption, requestsOf, type Traffic, type TrafficFile } from '../../rules/replay.js';
+import { TrafficRefusal } from './bad-cell.js';
 import type { ColumnOptions } from './columns.js';
-import { parseTraffic, TrafficRefusal } from './parse-traffic.js';
+import { parseTraffic } from './parse-traffic.js';
 
 const mostMegabytes = 256;
 const read = new Map<string, Traffic>();
 const keyOf = (sha256: string, { columns, hasHold }: ColumnOptions): string => [sha256, columns, hasHold].join();
 /** A plan has already settled the length of its jobs. */
 const optionsOf = (source: Traffic['source']): ColumnOptions => ({ columns: columnsOption(source), hasHold: true });
-
-const toCsv = (rows: string): string =>
-  `Convert it, with the names of your fields: (echo time,key,duration_ms; jq -r '${rows}[.time, .key, .duration_ms] | @csv' FILE) > requests.csv`;
 
 /** Other kinds of files, by their first bytes. */
 const otherFormats: readonly (readonly [start: RegExp, name: string, advice: string])[] = [
@@ -25,20 +23,39 @@ const otherFormats: readonly (readonly [start: RegExp, name: string, advice: str
   [/^504b0304/, 'a zip archive or an Excel workbook', 'Unpack it with unzip, or save the sheet as CSV.'],
 ];
 
-function textOf(bytes: Buffer): string {
-  const format = otherFormats.find(([start]) => start.test(bytes.toString('hex', 0, 8)));
-  if (format !== undefined) throw new TrafficRefusal(`the file is ${format[1]}`, format[2]);
+/** Texts in other formats. Only a file that cannot be read is compared with them. */
+const otherTexts: readonly (readonly [sign: RegExp, name: string, advice: string])[] = [
+  [/^\s*\[\s*\{/, 'a JSON array', "Write one object in each line: jq -c '.[]' FILE > requests.jsonl"],
+  [/^\s*\{ *\r?\n/, 'JSON with several lines for each object', 'Join them: jq -c . FILE > requests.jsonl'],
+  [
+    /^[^{",\t\r\n]+ \{"\w/,
+    'JSON with a text before each object',
+    "Remove that text: grep -o '{.*' FILE > requests.jsonl",
+  ],
+  [/^-\[ RECORD 1 \]/m, "psql's expanded display", 'Export it with psql --csv.'],
+  [/^([\w.@]+=("[^"\n]*"|[^\s",;]*) ){2}/m, 'logfmt', 'Export the log as CSV or as JSON lines.'],
+];
+
+function trafficIn(bytes: Buffer, options: ColumnOptions): Traffic {
+  const refuseIfIn = (formats: typeof otherFormats, start: string): void => {
+    const format = formats.find(([sign]) => sign.test(start));
+    if (format !== undefined) throw new TrafficRefusal(`the file is ${format[1]}`, format[2]);
+  };
+  refuseIfIn(otherFormats, bytes.toString('hex', 0, 8));
   const text = decodeText(bytes);
-  if (/^\s*\{\s*"/.test(text)) throw new TrafficRefusal('the file has JSON lines, not CSV', toCsv(''));
-  if (/^\s*\[\s*\{/.test(text)) throw new TrafficRefusal('the file is a JSON array, not CSV', toCsv('.[] | '));
-  return text;
+  try {
+    return parseTraffic(text, options);
+  } catch (error) {
+    refuseIfIn(otherTexts, text.slice(0, 1000));
+    throw error;
+  }
 }
 
 export function readTrafficFile(path: string, options: ColumnOptions = {}): TrafficFile {
   try {
     const bytes = readSmallBytes(path, mostMegabytes);
     const sha256 = createHash('sha256').update(bytes).digest('hex');
-    const traffic = read.get(keyOf(sha256, options)) ?? parseTraffic(textOf(bytes), options);
+    const traffic = read.get(keyOf(sha256, options)) ?? trafficIn(bytes, options);
     read.set(keyOf(sha256, options), traffic).set(keyOf(sha256, optionsOf(traffic.source)), traffic);
     return { file: resolve(path), sha256, traffic };
   } catch (cause) {
@@ -47,7 +64,7 @@ export function readTrafficFile(path: string, options: ColumnOptions = {}): Traf
       `--load ${path}: ${whyUnreadable(cause)}`,
       cause instanceof TrafficRefusal
         ? cause.hint
-        : 'Expected CSV with a header such as time,key,duration_ms, and rows such as 2027-01-05 08:49:40.123,order-17,20',
+        : 'Expected CSV with a header such as time,key,duration_ms, and rows such as 2027-01-05 08:49:40.123,order-17,20, or JSON lines with such fields',
       { cause },
     );
   }
