@@ -6,6 +6,8 @@ import { openCatalogue as loadCatalogue, type Catalogue } from '../plan/catalogu
 import type { RawOptions } from '../plan/options.js';
 import { resolvePlan as planOf } from '../plan/resolve.js';
 import { runBenchmark as measure, type BenchmarkOptions as MeasureOptions } from '../measure/run/benchmark.js';
+import { dotenvOf } from '../rules/env-values.js';
+import { useDotenv } from '../user-code/dotenv.js';
 import { withPermission } from '../user-code/permission.js';
 import { forgetBlocked } from '../user-code/warnings.js';
 
@@ -20,6 +22,7 @@ export interface BenchmarkOptions extends MeasureOptions {
 
 /** Loads the built-in locks and other plug-ins, and the files that the options name. */
 export function openCatalogue({ allowPrograms, ...options }: RawOptions = {}): Promise<Catalogue> {
+  useDotenv(options['dotenv']?.toString());
   return withPermission({ allowPrograms }, () => withBackups(() => loadCatalogue(options)));
 }
 
@@ -39,5 +42,6 @@ export function resolvePlan(options: RawOptions, catalogue: Catalogue, seed: num
 
 /** Runs a plan, and stores and returns its result. */
 export function runBenchmark(plan: Plan, options: BenchmarkOptions): Promise<Result> {
+  useDotenv(dotenvOf(plan));
   return withPermission(options, () => withBackups(() => measure(plan, options))).finally(forgetBlocked);
 }

@@ -25,6 +25,7 @@ import {
   exitCodeAfter,
   listenForInterruption,
   type Interruption,
+  noteVariables,
   progressFor,
   type PrepareCommand,
   type PreparedCommand,
@@ -188,7 +189,10 @@ async function runStep(
 ): Promise<StepResult> {
   let report: StepResult['report'];
   try {
-    const run = (): Promise<number> => step.run(progress, interruption, (page) => (report = page));
+    const run = async (): Promise<number> => {
+      await noteVariables(step, progress);
+      return step.run(progress, interruption, (page) => (report = page));
+    };
     const exitCode = await withConsent(options, run).catch((error: unknown) => exitCodeAfter(error, interruption));
     return { exitCode, report };
   } catch (error) {

@@ -174,6 +174,7 @@ function replayOf(options: RawOptions, catalogue: Catalogue): Pick<AgainstPlan, 
   const names = [
     'strategy',
     'env',
+    'dotenv',
     'backend',
     'sql',
     'nodes',

@@ -3,6 +3,7 @@ import { createInterface } from 'node:readline';
 import { printable } from '../base/terminal-text.js';
 import { LockbenchError } from '../contract/index.js';
 import type { RawOptions } from '../plan/options.js';
+import { useDotenv } from '../user-code/dotenv.js';
 import { setPermission } from '../user-code/permission.js';
 import { parsedOption } from './args.js';
 
@@ -21,10 +22,13 @@ export async function agrees(text: string, question = 'Continue?'): Promise<bool
   }).finally(() => lines.close());
 }
 
-/** Runs `work`. If the user's code wants to start a program while it loads, asks the user, and then starts over. */
+/** Runs `work` with what the options give the user's code. If that code wants to start a program while it loads, asks the user, and then starts over. */
 export async function withConsent<T>(options: RawOptions, work: () => Promise<T>): Promise<T> {
   const allowsPrograms = hasAgreedToPrograms || parsedOption(options, 'allow-programs') === true;
   setPermission({ allowsPrograms, allowsStartupWrites: parsedOption(options, 'allow-startup-writes') === true });
+  if (Array.isArray(options['dotenv']))
+    throw new LockbenchError('BAD_ARGUMENT', '--dotenv takes only one file', 'Join your files into one.');
+  useDotenv(options['dotenv']?.toString());
   try {
     return await work();
   } catch (error) {

@@ -19,6 +19,8 @@ import { catalogueFor, openCatalogue } from '../plan/catalogue.js';
 import { missingUnits } from '../plan/missing-units.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { runOptions, type RawOptions } from '../plan/options.js';
+import { useDotenv } from '../user-code/dotenv.js';
+import { dotenvOf } from '../rules/env-values.js';
 import { restorePlan, storedOptions } from '../plan/stored-plan.js';
 import { parseStoredPlan } from '../stored/plan.js';
 import { unusedOptions } from '../plan/unused-options.js';
@@ -51,6 +53,12 @@ export async function createPlan(args: Args, defaults: RawOptions = {}): Promise
       'BAD_ARGUMENT',
       'an application test may use only the servers that lockbench starts',
       'Remove --allow-other-servers.',
+    );
+  if (planned.plan.machines !== undefined && dotenvOf(planned.plan) !== undefined)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      '--dotenv cannot be combined with --machines, because its secrets must stay on this machine',
+      'Set the variables in the environment of each worker.',
     );
   await refuseBeforeContact(planned.plan);
   if (planned.plan.machines !== undefined)
@@ -126,6 +134,7 @@ async function chooseStored(given: RawOptions, path: string): Promise<PlannedRun
     );
   }
   const stored = parseStoredPlan(readPlanFile(path));
+  useDotenv(dotenvOf(stored));
   const plan = restorePlan(stored, await openCatalogue(storedOptions(stored), true));
   refuseLonelyMachines(plan, textOption(given, 'join'));
   const { external, warnings } = externalServers(given);

@@ -92,9 +92,9 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
 
 /** Returns the `lockbench simulate` command line for this lock, its servers and the selected faults. */
 export function simulateCommand(lock: string, given: RawOptions): string {
-  const { env, backend, sql, client, nodes, topology, replicas, fault } = given;
+  const { env, dotenv, backend, sql, client, nodes, topology, replicas, fault } = given;
   const time = parsedOption(given, 'real-time') === true ? ['--real-time'] : [];
-  const options = Object.entries({ env, backend, sql, client, nodes, topology, replicas, fault }).flatMap(
+  const options = Object.entries({ env, dotenv, backend, sql, client, nodes, topology, replicas, fault }).flatMap(
     ([name, value]) => [value ?? []].flat().map((one) => `--${name} ${shellQuoted(String(one))}`),
   );
   return commandLine(['simulate', shellQuoted(lock), ...options, ...time, ...consentWords()].join(' '));

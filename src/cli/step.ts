@@ -3,6 +3,7 @@
  * steps before it runs the first one.
  */
 import { exitCodes } from '../contract/index.js';
+import { addDotenvNote, dotenvNotes } from '../user-code/dotenv.js';
 import { setLoading } from '../user-code/load-limit.js';
 import { parsedOption, type Args } from './args.js';
 import { withConsent } from './consent.js';
@@ -60,15 +61,24 @@ async function prepareAndRun(
     const permission = await Promise.race([checkOtherServers(step, args, progress), interrupted(interruption)]);
     if (permission === null) return interruption.exitCode();
     setPermission(permission);
+    await noteVariables(step, progress);
     return await step.run(progress, interruption);
   }
-  for (const text of step.warnings ?? []) progress.note(text);
+  for (const text of [...dotenvNotes(), ...(step.warnings ?? [])]) progress.note(text);
   await print(`${JSON.stringify(step.plan, null, 2)}\n`);
   return exitCodes.ok;
 }
 
 export function chooseLoading(args: RawOptions, onPhase: (text: string) => void): void {
   setLoading(parsedOption(args, 'load-timeout') as number | null, onPhase);
+}
+
+/** Names the variables of `--dotenv` or `.env` that the user's locks do not get. The report repeats them. */
+export async function noteVariables({ locks }: PreparedCommand, progress: Progress): Promise<void> {
+  if (locks.every(({ file }) => file === null)) return;
+  const { unsetVariableNotes } = await import('../verify/own-lock/unset-variables.js');
+  (await unsetVariableNotes(locks)).forEach(addDotenvNote);
+  for (const text of dotenvNotes()) progress.note(text);
 }
 
 /** Returns which servers the user's own locks may connect to, besides the test servers. */

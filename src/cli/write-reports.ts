@@ -21,6 +21,7 @@ import { terminalStyle, print, write } from './terminal.js';
 import { readSource } from '../reports/shared/code-frame.js';
 import { statusLines } from '../reports/shared/status.js';
 import { withBlocked } from '../reports/shared/blocked.js';
+import { dotenvNotes } from '../user-code/dotenv.js';
 import { blockedTexts, forgetBlocked } from '../user-code/warnings.js';
 
 export interface Reports {
@@ -188,12 +189,12 @@ export async function saveAndPublish(
   return publish(reports, { ...page, htmlFile: files.html }, exitCode, onNote);
 }
 
-/** Adds what the guards have prevented since the previous report. */
+/** Adds the variables that the user's code did not get, and what the guards have prevented since the previous report. */
 function withBlockedSoFar(page: Page, { printed }: Reports, onNote: (text: string) => void): Page {
   const texts = blockedTexts();
   forgetBlocked();
   if (!formatsForPeople.has(printed.name)) texts.forEach(onNote);
-  return withBlocked(page, texts);
+  return withBlocked(withBlocked(page, dotenvNotes(), 'setup'), texts);
 }
 
 async function renderAs(name: string, page: Page): Promise<string> {

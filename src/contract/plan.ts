@@ -88,6 +88,8 @@ export interface Replay {
   readonly hasDurations: boolean;
   /** True if the file has only whole seconds, and the requests of each second were spread over it. */
   readonly isSpread: boolean;
+  /** The number of lines of a JSON log that are not requests. Default: 0 */
+  readonly skippedLines?: number;
   /** The largest share that one key has of the time of all jobs, from 0 to 1. */
   readonly busiestKeyShare: number;
   /** The recorded names of the five most frequent keys, by key number. */
@@ -201,6 +203,8 @@ export interface StrategyPlan {
   readonly hasOnlyOwnRetries?: boolean;
   /** The variables that `--env NAME=value` sets for the user's code. Default: none */
   readonly envValues?: Readonly<Record<string, string>> | undefined;
+  /** The absolute path of `--dotenv`. Its values are never stored. Default: none */
+  readonly dotenv?: string | undefined;
   /** Only set during a run with the fault `failover`. */
   readonly failover?: FailoverRun;
 }

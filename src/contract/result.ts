@@ -227,6 +227,8 @@ export interface RunResult extends Hold {
   readonly env?: readonly string[];
   /** The variables that `--env NAME=value` has set for the user's code. Missing if there are none. */
   readonly envValues?: Readonly<Record<string, string>>;
+  /** The path of `--dotenv`. Missing without that option. */
+  readonly dotenv?: string;
   readonly options: Options;
   readonly backend: BackendName;
   /** The Redis client. Null if the lock design does not use Redis. */

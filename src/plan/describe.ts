@@ -1,9 +1,10 @@
+import { relative } from 'node:path';
 import type { Plan } from '../contract/index.js';
 import { holdText } from '../rules/lease-text.js';
 import { formatSettingMs } from '../base/units.js';
 import { formatRetry } from '../rules/retry-name.js';
 import { runsOfPlan } from '../rules/failover-runs.js';
-import { assignmentsOf } from '../rules/env-values.js';
+import { assignmentsOf, dotenvOf } from '../rules/env-values.js';
 import { replayLines } from '../rules/replay-text.js';
 import { countOf } from '../base/words.js';
 
@@ -23,6 +24,8 @@ export function describePlan(plan: Plan): string[] {
   const length = plan.operations === null ? duration : `${plan.operations} acquires`;
   const hasCalls = plan.strategies[0]!.calls !== undefined;
   const variables = [...new Set(plan.strategies.flatMap(({ envValues }) => assignmentsOf(envValues)))];
+  const file = dotenvOf(plan);
+  if (file !== undefined) variables.push(`those of ${relative('', file)}`);
   return [
     `seed ${plan.seed}: ${plan.strategies.map((strategy) => strategy.label).join(', ')}`,
     ...replayLines(plan.replay),

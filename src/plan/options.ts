@@ -146,6 +146,11 @@ const table = {
       help: 'environment variables that your code reads server addresses from, such as REDIS_URL. Other examples: REDIS_HOST,REDIS_PORT or DATABASE_URL. lockbench points them at the servers under test. With a value, as in --env RETRY_MS=20, sets one variable for your code. In a benchmark, RETRY_MS=20,50 measures each value. Repeatable',
       commands: testing,
     },
+    dotenv: {
+      ...text,
+      help: 'file with environment variables for your code, such as .env. --env and the real environment win over it',
+      commands: testing,
+    },
     backend: {
       kind: 'choice',
       default: 'redis',
@@ -345,12 +350,12 @@ const table = {
     load: {
       kind: 'text',
       default: 'closed',
-      help: 'load model. closed: each client waits for --think after a release, then acquires again; rate: --rate requests per second in total, evenly spaced; random: that rate with random arrivals; bursts: that rate in one burst per --think interval; or a CSV file of recorded requests to replay, with a time, a key and optionally a duration in each row',
+      help: 'load model. closed: each client waits for --think after a release, then acquires again; rate: --rate requests per second in total, evenly spaced; random: that rate with random arrivals; bursts: that rate in one burst per --think interval; or a file of recorded requests to replay, as CSV or JSON lines, with a time, a key and optionally a duration in each row',
       defaultText: 'closed, or rate with --rate',
       commands: ['run', 'scorecard', 'compare'],
       byCommand: {
         compare: {
-          help: 'with --against: a CSV file of recorded requests, to replay on the simulated clock',
+          help: 'with --against: a file of recorded requests, to replay on the simulated clock',
           defaultText: 'none',
         },
         scorecard: {
@@ -634,8 +639,8 @@ type ValueOf<F> = F extends { readonly kind: 'integer' | 'number' | 'duration' }
 export type RunValues = { readonly [Name in keyof typeof table]: ValueOf<(typeof table)[Name]> };
 
 /** Picks the options that configure a user's own lock, so that a command can pass them to each of its runs. */
-export function ownLockOptions({ env, backend, sql, accept }: RawOptions): RawOptions {
-  return { env, backend, sql, accept };
+export function ownLockOptions({ env, dotenv, backend, sql, accept }: RawOptions): RawOptions {
+  return { env, dotenv, backend, sql, accept };
 }
 
 /** The options of a benchmark run, by name. */

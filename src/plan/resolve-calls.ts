@@ -116,7 +116,7 @@ function uniqueLabel(file: string, files: readonly string[]): string {
 }
 
 export function callsStrategy(path: string, given: GivenOptions, { callsFiles }: Catalogue): StrategyPlan {
-  const { env = [], envValues, backend, sql, accept } = given;
+  const { env = [], envValues, dotenv, backend, sql, accept } = given;
   const file = resolve(path);
   const files = [...callsFiles].map((one) => resolve(one));
   if (!existsSync(file))
@@ -129,6 +129,7 @@ export function callsStrategy(path: string, given: GivenOptions, { callsFiles }:
     file,
     calls,
     ...(envValues !== undefined && { envValues }),
+    ...(dotenv !== undefined && { dotenv: resolve(dotenv) }),
     ...(sql !== undefined && { sql: resolve(sql) }),
     ...(accept !== undefined && files.length > 1 && { accepted: acceptedIn(accept.join(' '), callFindingNames) }),
     options: {},

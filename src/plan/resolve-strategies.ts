@@ -263,10 +263,11 @@ function resolveStrategy(
 /** Returns the variables of `--env`. Only an adapter gets addresses in them, and only a user's file gets values. */
 function variablesFor(
   { isModule }: StrategyDescription,
-  { env = defaultValues.env, envValues }: GivenOptions,
+  { env = defaultValues.env, envValues, dotenv }: GivenOptions,
   isUsersFile: boolean,
-): Pick<StrategyPlan, 'env' | 'envValues'> {
-  return { ...(isModule === true && { env }), ...(isUsersFile && envValues && { envValues }) };
+): Pick<StrategyPlan, 'env' | 'envValues' | 'dotenv'> {
+  const values = { ...(envValues && { envValues }), ...(dotenv && { dotenv: resolve(dotenv) }) };
+  return { ...(isModule === true && { env }), ...(isUsersFile && values) };
 }
 
 /** Returns the timeouts whose defaults are too short for the farthest zone, without those that the user has set. */

@@ -11,7 +11,7 @@ import { resolveThresholds } from './resolve-thresholds.js';
 import type { Catalogue } from './catalogue.js';
 import type { RawOptions } from './options.js';
 import { sum } from '../base/sum.js';
-import { assignmentsOf } from '../rules/env-values.js';
+import { assignmentsOf, dotenvOf } from '../rules/env-values.js';
 import { refuseChangedFile } from '../user-code/traffic/traffic-file.js';
 
 export const planFileHint = 'Use an unmodified plan.json written by lockbench.';
@@ -95,6 +95,7 @@ export function storedOptions(plan: Plan): RawOptions {
   return {
     strategy: plan.strategies.map(strategyText),
     env: values.length === 0 ? names : [...(names ?? []), ...values],
+    dotenv: dotenvOf(plan),
     backend: calls && backend,
     sql: plan.strategies.find(({ sql }) => sql !== undefined)?.sql,
     accept: calls === undefined ? plan.strategies[0]?.accepted : undefined,

@@ -98,7 +98,7 @@ const rules: readonly Rule[] = [
     applies: ({ external }) => external.redis === undefined,
   },
   {
-    options: ['accept', 'load-timeout', 'allow-other-servers', 'allow-programs'],
+    options: ['accept', 'dotenv', 'load-timeout', 'allow-other-servers', 'allow-programs'],
     reason: 'it is only for your own code, such as --strategy ./our-lock.mjs',
     applies: ({ strategies }) => strategies.every(({ file }) => file === null),
   },

@@ -2,7 +2,8 @@
  * Rules for the variables that `--env NAME=value` sets. In a sweep, whose other options are named like their flags,
  * such a variable is the option `env NAME`.
  */
-import type { StrategyPlan } from '../contract/index.js';
+import { relative } from 'node:path';
+import type { Plan, StrategyPlan } from '../contract/index.js';
 import { shellQuoted } from '../base/shell-text.js';
 
 export type EnvValues = NonNullable<StrategyPlan['envValues']>;
@@ -23,19 +24,23 @@ export const optionHeading = (option: string): string => variableOf(option) ?? `
 export const assignmentsOf = (values: EnvValues = {}): readonly string[] =>
   Object.entries(values).map(([name, value]) => `${name}=${value}`);
 
+/** Returns the path of `--dotenv`, which all of the user's files in a plan share. */
+export const dotenvOf = ({ strategies }: Plan): string | undefined => strategies.find(({ dotenv }) => dotenv)?.dotenv;
+
+type Variables = Pick<StrategyPlan, 'envValues' | 'dotenv'>;
+
 /** Returns the command-line arguments that set these variables. They are not quoted for a shell. */
-export const envValueWords = (values: EnvValues | undefined): readonly string[] =>
-  assignmentsOf(values).flatMap((text) => ['--env', text]);
+export const envValueWords = ({ envValues, dotenv }: Variables): readonly string[] => [
+  ...assignmentsOf(envValues).flatMap((text) => ['--env', text]),
+  ...(dotenv === undefined ? [] : ['--dotenv', relative('', dotenv)]),
+];
 
 /** Returns the options `--env` for a printed command, each after a space. Empty if there are no variables. */
 export function envOptionsText({
   env = [],
-  envValues,
-}: {
-  readonly env?: readonly string[] | undefined;
-  readonly envValues?: EnvValues | undefined;
-}): string {
-  const words = [...(env.length === 0 ? [] : ['--env', env.join()]), ...envValueWords(envValues)];
+  ...variables
+}: Variables & { readonly env?: readonly string[] | undefined }): string {
+  const words = [...(env.length === 0 ? [] : ['--env', env.join()]), ...envValueWords(variables)];
   return words.map((word) => ` ${shellQuoted(word)}`).join('');
 }
 

@@ -14,6 +14,7 @@ import { afterOwnTime } from '../base/starvation.js';
 import { errorData, fromErrorData } from '../contract/errors.js';
 import { loopWatchSource, progress, watchEndlessLoops } from './endless-loops.js';
 import { backupVariable, currentBackupRun, type BackupRun } from './backups/backup-run.js';
+import { withDotenv } from './dotenv.js';
 import { loadLimitVariable } from './load-limit.js';
 import { loaderFlags } from './loader-flags.js';
 import { hideSecrets, knownPasswords, passwordsVariable, streamMasker } from '../base/passwords.js';
@@ -72,7 +73,7 @@ type Report =
   | { readonly kind: 'uncaught'; readonly reason: string };
 
 export interface ChildOptions {
-  /** Environment variables of the child process. Default: only those that Node and TLS need. */
+  /** The environment of a process that runs the user's code, which also gets `--dotenv`. Default: only those that Node and TLS need. */
   readonly env?: NodeJS.ProcessEnv;
   /** Environment variables that the child process gets in addition to `env`. */
   readonly extraEnv?: NodeJS.ProcessEnv | undefined;
@@ -119,7 +120,7 @@ export class Child<Sent, Received extends Message> {
       serialization: 'advanced',
       execArgv: [...loaderFlags(), ...flags, ...(isBusy ? [`--max-semi-space-size=${semiSpaceMb}`] : [])],
       env: {
-        ...(env ?? Object.fromEntries(neededVariables.map((name) => [name, process.env[name]]))),
+        ...(env ? withDotenv(env) : Object.fromEntries(neededVariables.map((name) => [name, process.env[name]]))),
         ...extraEnv,
         [backupVariable]: JSON.stringify(backups ?? currentBackupRun()),
         [parentVariable]: String(ownPid),

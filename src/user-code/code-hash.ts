@@ -9,6 +9,7 @@ import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { createPathsMatcher, getTsconfig } from 'get-tsconfig';
 import type { StrategyPlan } from '../contract/index.js';
+import { withDotenv } from './dotenv.js';
 
 export type LockCode = Pick<StrategyPlan, 'file' | 'sql'>;
 
@@ -102,10 +103,9 @@ function programFiles(command: string): string[] {
 /** Returns the environment variables that a script reads, such as a retry delay, with their values. */
 function settingsIn(text: string): string[] {
   if (!/\benv\b/.test(text)) return [];
-  const names = matchesIn(text, /\b([A-Z][A-Z\d_]+)\b/g).filter(
-    (name) => name in process.env && !secretName.test(name),
-  );
-  return names.map((name) => `${name}=${process.env[name]}`);
+  const env = withDotenv();
+  const names = matchesIn(text, /\b([A-Z][A-Z\d_]+)\b/g).filter((name) => name in env && !secretName.test(name));
+  return names.map((name) => `${name}=${env[name]}`);
 }
 
 function filesOf(locks: readonly LockCode[]): readonly string[] {

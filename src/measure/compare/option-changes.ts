@@ -14,6 +14,7 @@ function optionsOf(run: RunResult, variables: readonly string[]): Settings {
     '--replicas': topology.replicas,
     '--persistence': run.persistence,
     '--client': run.client,
+    '--dotenv': run.dotenv,
     '--retry': hasOnlyOwnRetries(run) ? null : formatRetry(retry),
     '--retries': retry.limit,
     ...shownLoad(run),

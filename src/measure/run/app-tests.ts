@@ -23,7 +23,7 @@ type AppPlan = StrategyPlan & { readonly file: string; readonly calls: NonNullab
 const isApp = (strategy: StrategyPlan): strategy is AppPlan => strategy.file !== null && strategy.calls !== undefined;
 
 /** Returns the arguments of `lockbench simulate` for an application test. */
-function simulateWords({ file, calls: { redis, postgres }, envValues, sql }: AppPlan): readonly string[] {
+function simulateWords({ file, calls: { redis, postgres }, envValues, dotenv, sql }: AppPlan): readonly string[] {
   const path = relative('', file);
   const variables = [...postgres, ...redis].join();
   const only = redis.length === 0 ? 'postgres' : 'redis';
@@ -31,7 +31,7 @@ function simulateWords({ file, calls: { redis, postgres }, envValues, sql }: App
   return [
     path.startsWith('..') ? file : `./${path}`,
     ...(variables === 'DATABASE_URL,REDIS_URL' ? [] : ['--env', variables]),
-    ...envValueWords(envValues),
+    ...envValueWords({ envValues, dotenv }),
     ...(needsBackend ? ['--backend', only] : []),
     ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
   ];

@@ -4,6 +4,7 @@ import { exitCodes, type Result, type Warning } from '../../contract/index.js';
 import type { Ending } from './conclude.js';
 import type { Run } from './open-run.js';
 import type { RunRecords } from './run-records.js';
+import { dotenvNotes } from '../../user-code/dotenv.js';
 import { blockedTexts } from '../../user-code/warnings.js';
 
 const quoted = (code: 'setup' | 'blocked-effect', texts: readonly string[]): Warning[] =>
@@ -26,7 +27,7 @@ export async function buildResult(
   return conclude(context, records, {
     ...ending,
     startedAt,
-    warnings: [...quoted('setup', warnings), ...quoted('blocked-effect', blockedTexts())],
+    warnings: [...quoted('setup', [...warnings, ...dotenvNotes()]), ...quoted('blocked-effect', blockedTexts())],
     amend: options.amend,
     control: (options.control ?? true) && subject.recordsHolders,
     interruptedExitCode: options.interruptedExitCode?.() ?? exitCodes.interrupted,

@@ -39,7 +39,7 @@ export async function detectionPower(parts: BenchmarkContext): Promise<RunResult
   const guarantees = none.guarantees({}, topology);
   if ('refused' in guarantees) return null;
   const strategy: StrategyPlan = {
-    ...omit(first, 'env', 'envValues'),
+    ...omit(first, 'env', 'envValues', 'dotenv'),
     label: 'none',
     name: 'none',
     file: null,

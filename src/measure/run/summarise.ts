@@ -215,8 +215,11 @@ function sourceOf({
   revision,
   env = [],
   envValues,
-}: StrategyPlan): Pick<RunResult, 'file' | 'env' | 'envValues'> {
-  return file === null ? {} : { file: typedPath(revision?.file ?? file), env, ...(envValues && { envValues }) };
+  dotenv,
+}: StrategyPlan): Pick<RunResult, 'file' | 'env' | 'envValues' | 'dotenv'> {
+  if (file === null) return {};
+  const variables = { env, ...(envValues && { envValues }), ...(dotenv && { dotenv: typedPath(dotenv) }) };
+  return { file: typedPath(revision?.file ?? file), ...variables };
 }
 
 function errorsOf(

@@ -31,7 +31,7 @@ import type { WorkerActivity } from './activity-watch.js';
 export interface WorkerPlugins {
   readonly strategy: Pick<
     StrategyPlan,
-    'name' | 'file' | 'env' | 'envValues' | 'calls' | 'topology' | 'backend' | 'library' | 'client'
+    'name' | 'file' | 'env' | 'envValues' | 'dotenv' | 'calls' | 'topology' | 'backend' | 'library' | 'client'
   >;
   readonly load: string;
   readonly workload: string;

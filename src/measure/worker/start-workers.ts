@@ -7,6 +7,7 @@ import { withBackupsInThread } from '../../user-code/backups/backup-run.js';
 import { hideSecrets } from '../../base/passwords.js';
 import type { Plan } from '../../contract/index.js';
 import { Child, semiSpaceMb } from '../../user-code/child-process.js';
+import { withDotenv } from '../../user-code/dotenv.js';
 import { backgroundDelay } from '../../base/clock.js';
 import { FrameSink } from '../record/frame.js';
 import { controlOf, workerColumns } from '../record/shared.js';
@@ -29,7 +30,7 @@ export function startWorkers(
   return Array.from({ length: workers }, (_, index) => {
     if (machines !== null) return startProcess(plugins, (listener) => machines.startProcess(index, workers, listener));
     // Pass on all environment variables if the lock comes from a user's file, because its code may need any of them.
-    const variables = strategy.file === null ? {} : process.env;
+    const variables = strategy.file === null ? {} : withDotenv();
     return isolate === 'thread'
       ? startThread(plugins)
       : startProcess(plugins, (listener) => startLocalProcess(listener, variables, strategy.calls !== undefined));
@@ -51,6 +52,7 @@ function startThread(plugins: WorkerPlugins): StartedWorker {
     // semi-space.
     resourceLimits: { maxYoungGenerationSizeMb: 3 * semiSpaceMb },
     stdout: true,
+    ...(plugins.strategy.dotenv !== undefined && { env: withDotenv() }),
   };
   const worker = withBackupsInThread(() => new Worker(new URL('./thread-entry.js', import.meta.url), options));
   // Write the output of workers to standard error, because standard output is for the report. `pipe()` is not used,

@@ -21,7 +21,7 @@ function sideOf(lock: string, side: 'baseline' | 'candidate', { optionChanges }:
 /** Returns the command that measures both versions in turns. Null if both sides would be the same lock. */
 export function timedCommand(
   baseline: StoredBaseline,
-  { file, env, envValues, strategy, topology }: RunResult,
+  { file, env, envValues, dotenv, strategy, topology }: RunResult,
 ): string | null {
   const commit = baseline.projectCommit?.replace(/-dirty$/, '') ?? 'main';
   const isOneFile = file !== undefined && file === (baseline.file ?? (baseline.strategy === strategy && file));
@@ -32,7 +32,7 @@ export function timedCommand(
     ? `${shellQuoted(file)} --against ${shellQuoted(commit)}`
     : `--baseline ${before} --candidate ${after}`;
   const nodes = topology.kind === 'quorum' ? ` --nodes ${topology.nodes}` : '';
-  return commandLine(`compare ${sides}${envOptionsText({ env, envValues })}${nodes}`);
+  return commandLine(`compare ${sides}${envOptionsText({ env, envValues, dotenv })}${nodes}`);
 }
 
 export function baselineLimits(baseline: StoredBaseline, run: RunResult): readonly string[] {

@@ -198,6 +198,7 @@ async function look({ strategy, listsVariables, offer }: LookRequest): Promise<F
     unseen,
     standIns: standInPackages(),
     variables: variablesRead(),
+    ...(listsVariables && { setVariables: Object.getOwnPropertyNames(process.env) }),
     namedInScripts: listsVariables && isLoaded ? variablesInScripts(Object.keys(strategy.envValues ?? {})) : null,
     isFailing,
     hasSetup,

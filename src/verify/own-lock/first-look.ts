@@ -25,6 +25,8 @@ export interface FirstLook {
   readonly standIns: readonly string[];
   /** Names of the environment variables that the lock reads. Those that only its packages read come last. */
   readonly variables: readonly string[];
+  /** Names of the variables that were set in the end, also by the lock itself. Missing if they were not listed. */
+  readonly setVariables?: readonly string[];
   /** The variables of `envValues` that the loaded code mentions, and so may read later. Null if it was not searched. */
   readonly namedInScripts: readonly string[] | null;
   /** True if the lock threw an error. After a connection, the fake server can be the cause. */

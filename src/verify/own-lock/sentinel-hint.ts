@@ -11,9 +11,9 @@ import { envOptionsText } from '../../rules/env-values.js';
 
 const topology = { kind: 'sentinel', nodes: 1, replicas: 2 } as const;
 
-function commandWith({ file, envValues }: LockSource, env: readonly string[]): string {
+function commandWith({ file, envValues, dotenv }: LockSource, env: readonly string[]): string {
   const path = shellQuoted(`./${relative('', file ?? '')}`);
-  return commandLine(`--strategy ${path}${envOptionsText({ env, envValues })} --topology sentinel`);
+  return commandLine(`--strategy ${path}${envOptionsText({ env, envValues, dotenv })} --topology sentinel`);
 }
 
 /** Throws if the lock reaches the test servers only through sentinels, and the topology has none. */

@@ -19,7 +19,7 @@ export interface Evidence {
   /** The texts of the user's files, without those of installed packages. */
   readonly sources: readonly string[];
   /** Null for an application test, which has no first look. */
-  readonly look: Pick<FirstLook, 'variables' | 'namedInScripts' | 'unseen'> | null;
+  readonly look: Pick<FirstLook, 'variables' | 'setVariables' | 'namedInScripts' | 'unseen'> | null;
 }
 
 export function useOf(name: string, { sources, look }: Evidence): 'read' | 'never read' | 'unknown' {
@@ -33,7 +33,7 @@ export function useOf(name: string, { sources, look }: Evidence): 'read' | 'neve
   return canReadAny || look.unseen !== null ? 'unknown' : 'never read';
 }
 
-async function evidenceOf(strategy: StrategyPlan): Promise<Evidence> {
+export async function evidenceOf(strategy: StrategyPlan): Promise<Evidence> {
   const watched = { ...strategy, envValues: { ...strategy.envValues, [canary]: '' } };
   return {
     sources: sourceTexts([strategy]),

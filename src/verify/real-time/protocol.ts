@@ -4,7 +4,7 @@ import type { LockError, Place } from '../../user-code/user-code.js';
 import type { ErrorData, LockServers, StrategyPlan, ReplicaWait } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../test-cases/call.js';
 
-export type LockSource = Pick<StrategyPlan, 'label' | 'env' | 'envValues' | 'topology' | 'file' | 'backend'>;
+export type LockSource = Pick<StrategyPlan, 'label' | 'env' | 'envValues' | 'dotenv' | 'topology' | 'file' | 'backend'>;
 
 export interface OpenRequest {
   readonly kind: 'open';

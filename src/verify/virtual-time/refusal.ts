@@ -28,11 +28,11 @@ export function otherServer(address: string): LockbenchError {
  * Returns the command-line options (`--env`, `--backend`, `--sql`) that connect a user's lock to its servers and
  * tables.
  */
-export function setupWords({ env, envValues, backend, sql }: StrategyPlan): readonly string[] {
-  if (env === undefined) return [...envValueWords(envValues), ...consentWords()];
+export function setupWords({ env, backend, sql, ...variables }: StrategyPlan): readonly string[] {
+  if (env === undefined) return [...envValueWords(variables), ...consentWords()];
   return [
     ...(env.length === 0 ? [] : ['--env', env.join(',')]),
-    ...envValueWords(envValues),
+    ...envValueWords(variables),
     ...(backend === (backendOfVariables(env) ?? 'redis') ? [] : ['--backend', backend]),
     ...(sql === undefined ? [] : ['--sql', relative('', sql)]),
     ...consentWords(),

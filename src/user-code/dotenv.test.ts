@@ -1,0 +1,52 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, expect, it } from 'vitest';
+import { hideSecrets } from '../base/passwords.js';
+import { makeTempFolder, removeTempFolders } from '../cli/testing.js';
+import { codeHash } from './code-hash.js';
+import { dotenvNotes, useDotenv, withDotenv } from './dotenv.js';
+
+afterAll(removeTempFolders);
+afterEach(() => useDotenv(undefined));
+
+function fileOf(content: string | Buffer, name = 'settings'): string {
+  const path = join(makeTempFolder(), name);
+  writeFileSync(path, content);
+  return path;
+}
+
+const text = '# The lock\r\n\r\n  # OLD=1\r\nexport TTL_MS = 5 # ms\r\nLABEL="a b"\rLAST=1';
+
+it.each([text, `\ufeff${text}`, Buffer.from(`\ufeff${text}`, 'utf16le')])(
+  'reads a file as it is saved: %#',
+  (content) => {
+    useDotenv(fileOf(content));
+    expect(withDotenv({ LAST: 'real' })).toEqual({ TTL_MS: '5', LABEL: 'a b', LAST: 'real' });
+    expect([process.env['TTL_MS'], dotenvNotes()]).toEqual([undefined, []]);
+  },
+);
+
+it('ignores and names what configures lockbench or starts programs, until another file is chosen', () => {
+  useDotenv(fileOf('NODE_OPTIONS=--require x\nPATH=/x\nBENCH_STORIES=1\nLOCKBENCH_PERMISSION={}\nNODE_ENV=test'));
+  expect(withDotenv({})).toEqual({ NODE_ENV: 'test' });
+  expect(dotenvNotes()).toEqual([expect.stringContaining('NODE_OPTIONS')]);
+  useDotenv(undefined);
+  expect([withDotenv({}), dotenvNotes()]).toEqual([{}, []]);
+});
+
+it('masks the secrets of the file in this process too', () => {
+  useDotenv(fileOf('PAYMENT_TOKEN=made-up-in-a-file'));
+  expect(hideSecrets('got made-up-in-a-file')).toBe('got ***');
+});
+
+it('makes a lock with other settings another version', () => {
+  const lock = { file: fileOf('process.env.TTL_MS', 'lock.mjs') };
+  const hashes = ['5', '6'].map((ms) => (useDotenv(fileOf(`TTL_MS=${ms}`)), codeHash([lock])));
+  expect(hashes[0]).not.toBe(hashes[1]);
+});
+
+it.each([
+  [() => 'no-such-file', /^--dotenv no-such-file: the file does not exist$/],
+  [() => fileOf('{ "ttl": 5 }'), /sets no variable$/],
+  [() => fileOf('url: redis://a:secret@b?db=1'), /has another format$/],
+])('refuses the file %#', (path, message) => expect(() => useDotenv(path())).toThrow(message));
