@@ -80,6 +80,9 @@ const repeatedRows = 10;
 
 /** @param positions The position in the text of each row. */
 export function refuseRepeatedRows(text: string, positions: readonly number[], times: readonly string[]): void {
+  const isSortedBy = (sign: number) => times.every((time, row) => row === 0 || time === times[row - 1] || (time > times[row - 1]) === sign > 0);
+  // No time comes back in a sorted file, which saves a map of all rows.
+  if (isSortedBy(1) || isSortedBy(-1)) return;
   const lineOf = (row: number): string => /.*/.exec(text.slice(positions[row] ?? text.length))![0];
   const linesFrom = (row: number): string[] => Array.from({ length: repeatedRows }, (_, at) => lineOf(row + at));
   const firstRows = new Map<string, number>();
