@@ -35,7 +35,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
     ],
   },
   scorecard: {
-    words: 'scorecard [LOCK]',
+    words: 'scorecard [LOCK...]',
     help: 'test several locks against the same faults, and recommend one',
     examples: [
       ['scorecard', 'test the most common locks'],
@@ -44,6 +44,10 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
         'also find out which lock sustains your load, and with which settings',
       ],
       ['scorecard ./our-lock.mjs --env REDIS_URL', 'test your own lock against each fault, alongside a built-in lock'],
+      [
+        "scorecard ./our-lock.mjs single-fair redlock@nodes=3 --env REDIS_URL --load requests.csv --threshold 'wait.p99<250ms'",
+        'decide which lock to ship for your traffic',
+      ],
       ['scorecard --explain redlock:clock-jump', "show what happens to Redlock when a server's clock jumps"],
     ],
   },
@@ -194,7 +198,7 @@ const mostUsed: Readonly<Partial<Record<Command, readonly string[]>>> = {
     'threshold',
     'report',
   ],
-  scorecard: ['rate', 'hold', 'keys', 'key-choice', 'load', 'clients', 'latency'],
+  scorecard: ['load', 'threshold', 'rate', 'hold', 'keys', 'key-choice', 'clients', 'latency'],
   simulate: ['env', 'sql', 'story', 'accept', 'fault', 'for'],
   compare: ['against', 'env', 'build', 'threshold'],
 };

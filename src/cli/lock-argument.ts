@@ -1,5 +1,6 @@
 /** Lets every command that tests a lock take it as an argument or with `--strategy`. */
 import { omit } from '../base/omit.js';
+import { isPath } from '../plan/strategy-text.js';
 import { listPlugins } from '../user-code/plugins.js';
 import type { Args } from './args.js';
 
@@ -19,6 +20,11 @@ export async function withLocksInPlace(args: Args, commands: readonly string[]):
   if (locks.length === 0) return args;
   if (['run', 'conform', 'calibrate'].includes(command))
     return { ...args, _: [command], strategy: locks.length === 1 ? locks[0] : locks };
+  // The scorecard judges the user's lock that comes first, and compares it with the others.
+  if (command === 'scorecard' && words.length > 1) {
+    const own = isPath(words[0]) ? words.slice(0, 1) : [];
+    return { ...args, _: [command, ...own], strategy: locks.slice(own.length) };
+  }
   const others = omit(args, 'strategy');
   if (command === 'compare' && args['against'] === undefined && args['candidate'] === undefined) {
     const pair = [args['baseline'] ?? [], locks].flat().map(String);

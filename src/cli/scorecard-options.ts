@@ -2,10 +2,14 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve as absolute } from 'node:path';
 import { commandLine } from '../base/command-line.js';
+import { shellQuoted } from '../base/shell-text.js';
 import { formatSettingMs } from '../base/units.js';
 import { LockbenchError, type Load, type LockSettings, type Plan } from '../contract/index.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
+import { defaultTtlMs } from '../contract/plan.js';
+import { shippedRetry } from '../scorecard/benchmark.js';
+import { ttlFor } from '../scorecard/load-limits.js';
 import { usualWaitMs, type WrittenCode } from '../scorecard/load.js';
 import { runOptions, type RawOptions } from '../plan/options.js';
 import { parsedOption, type Args } from './args.js';
@@ -14,6 +18,38 @@ import { packagesAbove } from './init.js';
 import { givenOptions } from './make-plan.js';
 
 const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 20 --latency 1ms';
+const fileExample = "Example: scorecard --load requests.csv --threshold 'wait.p99<250ms'";
+const benchmarkOptions = ['load', 'columns', 'duration', 'wait', 'threshold', 'rate', 'hold', 'think', 'keys', 'key-choice', 'clients', 'latency'];
+
+/** Returns the options of the benchmark that recorded traffic or a threshold needs. Null without both. */
+export function benchmarkOptionsOf(given: RawOptions): RawOptions | null {
+  const { load, threshold, rate } = given;
+  const hasFile = /[./\\]/.test(String(load ?? ''));
+  if (!hasFile && threshold === undefined) return null;
+  if (!hasFile && rate === undefined)
+    throw new LockbenchError('BAD_ARGUMENT', 'in a scorecard, --threshold applies to a load. Add --load FILE or --rate', fileExample);
+  refuseSeveralRates(rate);
+  return Object.fromEntries(Object.entries(given).filter(([name]) => benchmarkOptions.includes(name)));
+}
+
+/** Returns the plan of that benchmark, with a TTL that outlasts its jobs. */
+export function benchmarkPlanOf(options: RawOptions, resolve: (options: RawOptions) => Plan): Plan {
+  const shared = { ...options, retry: shippedRetry };
+  const plan = resolve({ ...shared, ttl: Math.max(defaultTtlMs, ttlFor(resolve({ ...shared, ttl: '24h' }))) + 'ms' });
+  const outage = plan.thresholds.find(({ metric }) => metric.startsWith('outage'));
+  if (outage === undefined) return plan;
+  throw new LockbenchError(
+    'BAD_ARGUMENT',
+    `the scorecard cannot check ${outage.text}, because its fault tests use short timers. Thresholds apply only to the load`,
+    `Check it with your own timers: ${commandLine(`--fault failover --threshold ${shellQuoted(outage.text)}`)}`,
+  );
+}
+
+function refuseSeveralRates(rate: RawOptions[string]): void {
+  if (!/max|,|\.\./.test(String(rate))) return;
+  const message = `--rate: got ${JSON.stringify(String(rate))}, expected one number of jobs per second`;
+  throw new LockbenchError('BAD_ARGUMENT', message, example);
+}
 
 /**
  * Returns the load that the user described. Null without `--rate`.
@@ -22,12 +58,9 @@ const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 2
 export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load | null {
   const { rate, hold, keys = 1, latency, load, think, 'key-choice': choice } = givenOptions(args);
   const clients = parsedOption(args, 'clients') ?? runOptions['clients']!.default;
-  if (/[./\\]/.test(String(load ?? '')))
-    throw new LockbenchError(
-      'BAD_ARGUMENT',
-      'the scorecard cannot replay a file',
-      'Use --load rate, random or bursts. A benchmark without the command scorecard replays --load FILE.',
-    );
+  const needless = ['duration', 'wait', 'columns'].find((name) => args[name] !== undefined);
+  if (needless !== undefined)
+    throw new LockbenchError('BAD_ARGUMENT', `in a scorecard, --${needless} needs --load FILE or --threshold`, fileExample);
   if (rate === undefined) {
     const given = ['clients', 'hold', 'keys', 'key-choice', 'load', 'think', 'latency'].find(
       (name) => args[name] !== undefined,
@@ -35,12 +68,7 @@ export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load
     if (given === undefined) return null;
     throw new LockbenchError('BAD_ARGUMENT', `--${given} describes a load, which also needs --rate`, example);
   }
-  if (/max|,|\.\./.test(String(rate)))
-    throw new LockbenchError(
-      'BAD_ARGUMENT',
-      `--rate: got ${JSON.stringify(String(rate))}, expected one number of jobs per second`,
-      example,
-    );
+  refuseSeveralRates(rate);
   const plan = resolve({
     strategy: 'single',
     rate,
@@ -83,7 +111,7 @@ export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load
 export async function writeCode(
   folder: string,
   design: string,
-  { retryMs, waitMs = usualWaitMs }: LockSettings,
+  { retryMs, waitMs = usualWaitMs }: Partial<LockSettings>,
   seed: number,
 ): Promise<WrittenCode | null> {
   if (!isDesign(design)) return null;
@@ -95,6 +123,7 @@ export async function writeCode(
   const options = Object.fromEntries(Object.entries(code.options!).map(([name, value]) => [name, String(value)]));
   const catalogue = await openCatalogue({ ...options, strategy: file });
   const wait = waitMs === usualWaitMs ? '' : ` --wait ${formatSettingMs(waitMs)}`;
-  const command = commandLine(`init lock.ts --like ${design} --retry ${formatSettingMs(retryMs)}${wait}`);
+  const retry = retryMs === undefined ? '' : ` --retry ${formatSettingMs(retryMs)}`;
+  const command = commandLine(`init lock.ts --like ${design}${retry}${wait}`);
   return { command, file, options, resolve: (raw) => resolvePlan(raw, catalogue, seed) };
 }

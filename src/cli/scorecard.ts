@@ -3,7 +3,7 @@
  * recommends a lock.
  */
 import { join } from 'node:path';
-import { LockbenchError, exitCodes, type StrategyPlan } from '../contract/index.js';
+import { LockbenchError, exitCodes, type Plan, type StrategyPlan } from '../contract/index.js';
 import { hostKindOf } from '../backends/open-servers.js';
 import { commandLine } from '../base/command-line.js';
 import { wallClock } from '../base/clock.js';
@@ -19,14 +19,15 @@ import { environment } from '../measure/run/environment.js';
 import { knownDesignFor, testKnownLock } from '../scorecard/known-lock.js';
 import { isSimulated } from '../scorecard/simulated-cell.js';
 import { shortagesOf } from '../scorecard/load-limits.js';
-import { runScorecard, type Scorecard, scorecardFile, type ScorecardOptions } from '../scorecard/scorecard.js';
+import { runScorecard, scorecardFile, type ScorecardOptions } from '../scorecard/scorecard.js';
 import { readFinishedTests } from '../stored/scorecard.js';
-import { choose, isWorseThanSingle } from '../scorecard/choice.js';
-import { isUntested, bugsOf } from '../scorecard/row.js';
+import { exitCodeOf } from '../scorecard/exit-code.js';
 import { gatingFaults, testsOf } from '../scorecard/tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
-import { loadOf, writeCode } from './scorecard-options.js';
+import { loadOfBenchmark } from '../scorecard/benchmark.js';
+import { replayLines } from '../rules/replay-text.js';
+import { benchmarkOptionsOf, benchmarkPlanOf, loadOf, writeCode } from './scorecard-options.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import { prepareRun } from './run.js';
 import { prepareSimulation } from './simulate.js';
@@ -58,22 +59,30 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
   const chosen = explained === null ? strategiesOf(file, given) : [lockAndFault(explained)[0]];
   const reports = await chooseReports(args, false);
   const own = ownLockOptions(given);
-  const catalogue = await openCatalogue(chosen === null ? {} : { ...own, strategy: chosen });
+  const ofBenchmark = explained === null ? benchmarkOptionsOf(given) : null;
+  const catalogue = await openCatalogue({ ...ofBenchmark, ...(chosen !== null && { ...own, strategy: chosen }) });
   if (explained !== null) return prepareExplanation(explained, catalogue, args, onPhase);
   const strategies = chosen ?? (isFull ? installedLocks(catalogue) : usual);
   // Check the names of the locks before any server starts. `resolvePlan` throws if a name is wrong.
   const { strategies: locks } = resolvePlan({ ...own, strategy: strategies }, catalogue, 0);
-  const load = loadOf(args, (options) => resolvePlan(options, catalogue, 0));
+  const load = ofBenchmark === null ? loadOf(args, (options) => resolvePlan(options, catalogue, 0)) : null;
   const isImpossible = load !== null && shortagesOf(load).length > 0;
   const seed = freshSeed();
+  const resolve = (options: RawOptions): Plan => ({
+    ...resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
+    // Most faults cannot hit a container, and its latency would distort the comparison of the locks.
+    servers: 'process',
+  });
+  const benchmark = ofBenchmark && benchmarkPlanOf({ ...ofBenchmark, strategy: strategies }, resolve);
   const out = textOption(given, 'out');
   const finished = isFull ? join(out, finishedTests) : null;
   const plan = { strategies, trials: Number(given['trials'] ?? 1), full: isFull, ...(load === null ? {} : { load }) };
   return {
-    plan,
+    plan: { ...plan, ...(benchmark && { benchmark: loadOfBenchmark(benchmark) }) },
     locks,
     async run(progress, interruption) {
       if (!isImpossible) await requireServers(file === undefined ? locks : locks.slice(0, 1));
+      if (benchmark?.replay) progress.header(replayLines(benchmark.replay));
       const startedAt = wallClock();
       const store = RunStore.named(out, 'scorecard', startedAt, (text) => progress.note(text));
       const tested = isImpossible ? [] : strategies;
@@ -85,11 +94,8 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         withEvents: design === null ? tested : tested.slice(0, 1),
         load,
         faults: catalogue.faults,
-        resolve: (options) => ({
-          ...resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
-          // Most faults cannot hit a container, and its latency would distort the comparison of the locks.
-          servers: 'process',
-        }),
+        benchmark,
+        resolve,
         writeCode: (design, settings) => writeCode(store.where, design, settings, seed),
         out: store.where,
         finished: readFinishedTests(finished),
@@ -112,7 +118,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         ? interruption.exitCode()
         : isImpossible
           ? exitCodes.threshold
-          : exitCodeOf(card, file);
+          : exitCodeOf(card, file !== undefined);
       store.writeJson(scorecardFile, { ...card, exitCode });
       const page = scorecardPage({ ...card, exitCode }, exitCode, `${cores} cores, ${cpu}, Node ${node}.`, store.where);
       return saveAndPublish(reports, page, exitCode, (text) => progress.note(text));
@@ -128,7 +134,7 @@ async function requireServers(locks: readonly StrategyPlan[]): Promise<void> {
 }
 
 function isOwn(strategy: RawOptions[string]): boolean {
-  return parseStrategies([String(strategy)]).some(({ name }) => isPath(name));
+  return parseStrategies([strategy].flat().map(String)).some(({ name }) => isPath(name));
 }
 
 /** Options that describe the servers of the user's own lock. */
@@ -169,31 +175,15 @@ function strategiesOf(file: string | undefined, given: RawOptions): readonly str
   // --topology, --nodes and --replicas apply only to the user's lock. The other locks keep their defaults.
   const own = file === undefined || settings.length === 0 ? file : `${file}@${settings.join(',')}`;
   const others = chosen === undefined ? null : parseStrategies([chosen].flat().map(String)).map(strategyText);
-  return own === undefined ? others : [own, ...(others ?? ['single', 'etcd'])];
+  const locks = own === undefined ? others : [own, ...(others ?? ['single', 'etcd'])];
+  // A user's lock is always compared with `single`.
+  return locks?.some(isOwn) && !locks.includes('single') ? [...locks, 'single'] : locks;
 }
 
 /** Returns all installed locks, the common ones first. The order breaks ties when the fastest lock is recommended. */
 function installedLocks({ strategies }: Catalogue): readonly string[] {
   const installed = strategies.flatMap((lock) => (lock.topology === 'none' || missingLibrary(lock) ? [] : lock.name));
   return [...usual.filter((name) => installed.includes(name)), ...installed.filter((name) => !usual.includes(name))];
-}
-
-/**
- * Returns the exit code of the scorecard. The code is not 0 if each lock has failed under the load, or if the user's lock:
- * - has a bug,
- * - could not be tested, or
- * - does worse than the simplest Redis lock (`single`) in a test.
- */
-function exitCodeOf({ rows, load }: Scorecard, file: string | undefined): number {
-  if (rows.some(({ lockTest }) => bugsOf(lockTest).length > 0)) return exitCodes.violation;
-  const [own] = rows;
-  if (file !== undefined && own.breaksWithoutFault !== undefined) return exitCodes.violation;
-  if (file !== undefined && isUntested(own!)) return exitCodes.invalid;
-  const isCompared = file !== undefined && rows.some(({ strategy }) => strategy === 'single');
-  if (isCompared && isWorseThanSingle(own!, rows)) return exitCodes.violation;
-  const hasFailed =
-    load !== undefined && rows.some(({ confirmation, underLoad }) => (confirmation ?? underLoad)?.carries === false);
-  return hasFailed && choose(rows).simplest === undefined ? exitCodes.threshold : exitCodes.ok;
 }
 
 /**

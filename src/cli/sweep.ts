@@ -3,9 +3,13 @@
  * the highest possible request rate.
  */
 import { createHash } from 'node:crypto';
-import { LockbenchError, type Plan, type VariedOption } from '../contract/index.js';
+import { LockbenchError, type Plan, type Result, type VariedOption } from '../contract/index.js';
 import { wallClock } from '../base/clock.js';
 import { combinationsOf } from '../plan/sweep.js';
+import { runPage } from '../reports/benchmark/page.js';
+import type { Page } from '../reports/shared/page.js';
+import { resultsOf } from '../reports/sweep/measured.js';
+import { readHistograms } from '../stored/run.js';
 import { sweepPage } from '../reports/sweep/page.js';
 import { firstHz, neededDurationMs, rateSearch } from '../measure/sweeps/rate-search.js';
 import { allRuns, runSweep, type PlannedSweep, type Sweep, timeLeftOf } from '../measure/sweeps/sweep.js';
@@ -16,7 +20,7 @@ import { searchesOf, textOption, type Args } from './args.js';
 import { estimateLines } from './progress.js';
 import { withMachines } from './machines.js';
 import { createPlan, type PlannedRun } from './make-plan.js';
-import { chooseReports, saveAndPublish } from './write-reports.js';
+import { chooseReports, saveAndPublish, saveReports } from './write-reports.js';
 import type { PreparedCommand } from './step.js';
 import { optionsOfRun } from '../plan/env-option.js';
 import { settingsText } from '../measure/sweeps/runs.js';
@@ -152,7 +156,19 @@ async function prepare(
       );
       progress.end();
       if (result.partial) note(`completed runs are saved in ${result.folder}. To resume, run the same command again`);
-      return saveAndPublish(reports, sweepPage(withFaultTextsOfRuns(result)), result.exitCode, note);
+      const shown = withFaultTextsOfRuns(result);
+      const page = sweepPage(shown);
+      await saveLinkedReports(page, resultsOf(shown).map((one) => one.result), note);
+      return saveAndPublish(reports, page, result.exitCode, note);
     },
   };
+}
+
+/** Writes the report of each run to which a table links. */
+async function saveLinkedReports({ blocks }: Page, results: readonly Result[], note: (text: string) => void): Promise<void> {
+  const linked = blocks.flatMap((block) => (block.kind === 'table' ? block.rows.flatMap(({ link }) => link ?? []) : []));
+  for (const folder of new Set(linked)) {
+    const result = results.find((one) => one.folder === folder)!;
+    await saveReports(folder, runPage(result, () => readHistograms(folder)), note);
+  }
 }

@@ -4,7 +4,7 @@
  */
 import { withUnwrittenReport } from '../reports/shared/assessment.js';
 import { appendFileSync, existsSync, statSync, truncateSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { commandLine, typedName } from '../base/command-line.js';
 import { sanitizeForTerminal, visible } from '../base/terminal-text.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -12,7 +12,7 @@ import { loadPlugin } from '../user-code/plugins.js';
 import { writeWholeFile } from '../base/whole-file.js';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { makeFolder } from '../measure/record/run-folder.js';
-import type { Page, Reporter } from '../reports/shared/page.js';
+import type { Page, Reporter, ReportStyle } from '../reports/shared/page.js';
 import type { Args } from './args.js';
 import { isStoredResult, whyKept } from './kept-files.js';
 import { formatNamed, formatOfFile, reportHint, splitReport, unusedPath } from './report-files.js';
@@ -39,7 +39,14 @@ interface ReportFile {
   readonly path: string;
 }
 
-const fileStyle = { columns: 100, colour: false } as const;
+const htmlFileIn = (folder: string): string => join(folder, 'report.html');
+
+/** @param home The folder of the report. Its links are relative, so that the results can be moved or shared as a whole. */
+function fileStyle(home: string): ReportStyle {
+  const addressOf = (file: string): string => `./${relative(home, file).split('/').map(encodeURIComponent).join('/')}`;
+  const linkTo = (folder: string) => (existsSync(htmlFileIn(folder)) ? addressOf(htmlFileIn(folder)) : null);
+  return { columns: 100, colour: false, linkTo };
+}
 const formatsForPeople: ReadonlySet<string> = new Set(['table', 'markdown', 'github']);
 
 /** Loads the report formats that the user chose. Throws if a format needs latency histograms and there are none. */
@@ -134,7 +141,7 @@ export async function publish(
  */
 function writeReport({ reporter, path }: ReportFile, page: Page, onNote: (text: string) => void): boolean {
   try {
-    const text = reporter.render(page, fileStyle);
+    const text = reporter.render(page, fileStyle(dirname(path)));
     makeFolder(dirname(path));
     replaceReport(path, text);
     return true;
@@ -178,15 +185,21 @@ export async function saveAndPublish(
   const page = withBlockedSoFar(given, chosen, onNote);
   const { folder } = page;
   if (folder === null) return publish(reports, page, exitCode, onNote);
-  const files = { markdown: join(folder, 'report.md'), html: join(folder, 'report.html') };
+  if (await saveReports(folder, page, onNote)) return publish(reports, { ...page, htmlFile: htmlFileIn(folder) }, exitCode, onNote);
+  if (exitCode !== exitCodes.ok) return publish(reports, page, exitCode, onNote);
+  return publish(reports, withUnwrittenReport(page), exitCodes.environment, onNote);
+}
+
+/** Writes a report as Markdown and HTML into the folder of its run. Returns false if that fails. */
+export async function saveReports(folder: string, page: Page, onNote: (text: string) => void): Promise<boolean> {
   try {
-    for (const [format, file] of Object.entries(files)) writeWholeFile(file, await renderAs(format, page));
+    writeWholeFile(join(folder, 'report.md'), await renderAs('markdown', page));
+    writeWholeFile(htmlFileIn(folder), await renderAs('html', page, folder));
+    return true;
   } catch (error) {
     onNote(`the report could not be saved in ${folder}: ${(error as Error).message}`);
-    if (exitCode !== exitCodes.ok) return publish(reports, page, exitCode, onNote);
-    return publish(reports, withUnwrittenReport(page), exitCodes.environment, onNote);
+    return false;
   }
-  return publish(reports, { ...page, htmlFile: files.html }, exitCode, onNote);
 }
 
 /** Adds the variables that the user's code did not get, and what the guards have prevented since the previous report. */
@@ -197,8 +210,8 @@ function withBlockedSoFar(page: Page, { printed }: Reports, onNote: (text: strin
   return withBlocked(withBlocked(page, dotenvNotes(), 'setup'), texts);
 }
 
-async function renderAs(name: string, page: Page): Promise<string> {
-  return (await loadPlugin<Reporter>('reporter', name)).render(page, fileStyle);
+async function renderAs(name: string, page: Page, home = '.'): Promise<string> {
+  return (await loadPlugin<Reporter>('reporter', name)).render(page, fileStyle(home));
 }
 
 export function noteOnStderr(text: string): void {

@@ -70,6 +70,8 @@ export interface Replay {
   /** What the log says about the replayed part. Missing if it has no waits. */
   readonly recorded?: {
     readonly waitMs: Readonly<Record<'mean' | 'p50' | 'p90' | 'p99' | 'max', number>>;
+    /** The waits in ms at the percentiles of a latency chart, which has `pointsPerNine`. Missing in older results. */
+    readonly curveMs?: readonly number[];
     /** The number of requests without a duration. Null if the log has no durations. */
     readonly gaveUp: number | null;
   };

@@ -51,12 +51,14 @@ export function describePlan(plan: Plan): string[] {
 }
 
 function lockLines(plan: Plan): string[] {
+  const areAdapters = plan.strategies.every(({ env, retry }) => env !== undefined && retry.onlyIfSingleAttempt);
   const policies = plan.strategies.map(
-    ({ retry }) => formatRetry(retry) + (retry.onlyIfSingleAttempt ? ' (unless the lock waits by itself)' : ''),
+    ({ retry }) => formatRetry(retry) + (retry.onlyIfSingleAttempt && !areAdapters ? ' (unless the lock waits by itself)' : ''),
   );
   const retries = [...new Set(policies)].join(', ');
   const holder = plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : '';
-  const options = `options: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${holder}`;
+  const scope = areAdapters ? ', unless the lock has its own' : '';
+  const options = `options${scope}: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${holder}`;
   const load = `${clientsText(plan, 'key')}, hold ${holdText(plan)}, ${paceText(plan, 'requests')}`;
   if (!plan.measurements.some(({ name }) => name === 'free')) return [load, options];
   return ['uncontended phase: one key per client, no hold or think time', `contended phase: ${load}`, options];

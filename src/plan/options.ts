@@ -309,7 +309,7 @@ const table = {
       byCommand: {
         scorecard: {
           help: 'with --rate: number of jobs that your system can run concurrently',
-          defaultText: '8',
+          defaultText: '8, or with --threshold as many as the rate needs',
         },
       },
       whyNot: { compare: 'it uses a single worker. Set the number of clients with --contenders' },
@@ -359,7 +359,7 @@ const table = {
           defaultText: 'none',
         },
         scorecard: {
-          help: 'with --rate: whether jobs arrive evenly spaced (rate), randomly (random) or in bursts (bursts)',
+          help: 'a file of recorded requests to replay. Or, with --rate, whether jobs arrive evenly spaced (rate), randomly (random) or in bursts (bursts)',
           defaultText: 'rate',
         },
       },
@@ -369,7 +369,7 @@ const table = {
       default: '',
       help: 'the columns of --load FILE, such as released=Date,key=lock,wait=wait_ms,duration=held:ms. The time is requested, acquired or released',
       defaultText: 'the names that leave no doubt',
-      commands: ['run', 'compare'],
+      commands: ['run', 'scorecard', 'compare'],
     },
     rate: {
       kind: 'number',
@@ -392,7 +392,7 @@ const table = {
       help: 'how long to measure. With --load FILE, the length of the busiest part to replay. Also -d',
       defaultText:
         '10s, at least 30s for jobs of 20ms or more, and 60s for a ramp. Up to 60s for --rate max with rare long jobs, and for --load FILE',
-      commands: ['run', 'compare'],
+      commands: ['run', 'scorecard', 'compare'],
       byCommand: {
         compare: { help: 'with --load FILE: the length of the busiest part to replay', defaultText: '60s' },
       },
@@ -450,7 +450,7 @@ const table = {
       default: 5000,
       help: 'acquire timeout: how long a client waits for a busy lock',
       ...comparable,
-      commands: [...comparing, 'init'],
+      commands: [...comparing, 'scorecard', 'init'],
     },
     retry: {
       kind: 'text',
@@ -563,8 +563,9 @@ const table = {
       default: '',
       separator: /\n/,
       help: "pass/fail criterion, such as 'wait.p99<5ms' or 'redlock:violations==0'. If it fails, the exit code is 4. Repeatable",
-      commands: ['run', 'compare'],
+      commands: ['run', 'scorecard', 'compare'],
       byCommand: {
+        scorecard: { help: "limit that a lock must meet under your load, such as 'wait.p99<250ms'. Repeatable" },
         compare: { help: "with --against: limit for a cost, such as 'cost.roundTrips<=1'. Repeatable" },
       },
       isNeverIgnored: true,

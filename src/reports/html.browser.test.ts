@@ -11,9 +11,10 @@ import { latencyNames, type Result, type StoredHistograms } from '../contract/in
 import { encodeHistogram, summariseLatency } from '../measure/record/hdr.js';
 import { emptyHistogram, recordNs } from '../measure/record/histogram.js';
 import { runPage } from './benchmark/page.js';
-import { fault, latency, replicated, result, resultWithFaults, run, series } from './benchmark/testing.js';
+import { fault, latency, recordedReplay, replicated, result, resultWithFaults, run, series } from './benchmark/testing.js';
 import html from './html.js';
 import { findChromium, openBrowser } from './html/browser.testing.js';
+import { cell as faultCell, pageOf as scorecardOf, row as scorecardRow } from './scorecard/cards.testing.js';
 import { scorecardPage } from './scorecard/page.js';
 import type { Page } from './shared/page.js';
 import { printed } from './shared/testing.js';
@@ -230,6 +231,65 @@ describe('the HTML report in a browser', () => {
     expect(await rows.count()).toBe(32);
     await tab.getByRole('searchbox').fill('800 4s');
     expect(await rows.locator('th').allInnerTexts()).toEqual(['800, 4s, single', '800, 4s, redlock']);
+  });
+
+  it('draws the recording beside the replay, with a dot at each p99 and none at the end', async () => {
+    const curveMs = Array.from({ length: 46 }, (_, at) => 10 ** (at / 20));
+    const replay = { ...recordedReplay, recorded: { ...recordedReplay.recorded!, curveMs } };
+    const tab = await open(result(plain.runs.map((one) => ({ ...one, replay }))));
+    expect((await readCurves(tab, '99 %'))['recorded'] / 100_000).toBeCloseTo(1, 1);
+    const chart = tab.locator('svg.wide[aria-label="Latency by percentile"]').first();
+    const mark = await chart.locator('text.x-label', { hasText: /^99 %/ }).getAttribute('x');
+    expect(await attributesOf(chart.locator('circle'), 'cx')).toEqual([mark, mark, mark, mark]);
+  });
+
+  it('shows the whole seed, and says if a filter matches nothing', async () => {
+    const tab = await open(result(plain.runs, { seed: 3_136_072_011 }));
+    await tab.getByText('Raw values').click();
+    await tab.getByRole('searchbox').fill('seed');
+    expect(await tab.locator('table.plain tbody tr:visible').innerText()).toContain('3136072011');
+    expect(await tab.getByRole('status').innerText()).toBe('');
+    await tab.getByRole('searchbox').fill('no such metric');
+    expect(await tab.getByRole('status').innerText()).toBe('No row matches this filter.');
+  });
+
+  it('sorts settings by their value, and hides no row of a long table in a scroll box', async () => {
+    const tab = await open(sweepOf({ ttl: ['10s', '500ms', '2s', '5s'] }, () => [run('single')]));
+    const table = tab.locator('table.sortable').first();
+    await table.getByRole('button', { name: '--ttl' }).click();
+    expect(await table.locator('th[scope=row]').allInnerTexts()).toEqual(['500ms', '2s', '5s', '10s']);
+    const hidden = '[...document.querySelectorAll(".card")].filter((one) => one.scrollHeight > one.clientHeight).length';
+    expect(await (await open(sweep)).evaluate(hidden)).toBe(0);
+  });
+
+  it('prints each value before its limit, and keeps the line off the names on a phone', async () => {
+    const limit = { text: 'wait.p99<250ms', metric: 'wait.p99', operator: '<', limit: 250_000, unit: 'us', why: '' } as const;
+    const runs = [93_000, 5_000_000].map((observed, at) =>
+      run(`a-lock-with-a-long-name-${at}`, { thresholds: [{ ...limit, observed, ok: at === 0 }] }),
+    );
+    const tab = await open(result(runs, { exitCode: 4 }), phone);
+    const chart = tab.locator('svg.narrow[aria-label^="Measured against"]');
+    const [value, line] = [await chart.getByText('✓').boundingBox(), await chart.locator('.wanted').boundingBox()];
+    expect(value!.x + value!.width).toBeLessThan(line!.x);
+    const nameYs = (await attributesOf(chart.locator('text.name'), 'y')).map(Number);
+    const pieces = [...(await chart.locator('.wanted').getAttribute('d'))!.matchAll(/,([\d.]+)v([\d.]+)/g)];
+    const crosses = (y: number) => pieces.some(([, top, length]) => y - 6 > Number(top) && y - 6 < Number(top) + Number(length));
+    expect([pieces.length, nameYs.filter(crosses)]).toEqual([2, []]);
+    expect(await tab.locator('table.wraps caption').first().isVisible()).toBe(true);
+  });
+
+  it('shows the decision of a scorecard first, and a matrix that keeps its order and the focus', async () => {
+    const cells = [faultCell('restart-empty', 'BROKEN'), faultCell('promote-lagging', 'BROKEN')];
+    const rows = ['setnx', 'single', 'failover-sentinel', 'redlock-fenced'].map((name) => scorecardRow(name, cells));
+    const tab = await openPage(scorecardOf(rows), { viewport: { width: 1280, height: 800 } });
+    const first = await tab.locator('table').first().boundingBox();
+    expect(first!.y + first!.height).toBeLessThan(800);
+    const matrix = tab.locator('table.wide');
+    expect([await matrix.count(), await matrix.locator('thead button').count()]).toEqual([1, 0]);
+    expect(await tab.getByText('Click a result').isVisible()).toBe(true);
+    await matrix.locator('button.cell').first().click();
+    for (const key of ['Tab', 'Tab', 'Shift+Tab']) await tab.keyboard.press(key);
+    expect(await tab.locator(':popover-open :focus').innerText()).toBe('Close');
   });
 
   it('shows everything without scripts', async () => {

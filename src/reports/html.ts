@@ -16,13 +16,13 @@ import { foldable, folded, foldedList, listOf, section } from './html/sections.j
 import { style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
 import { notesAfterOverview, withLoadOnce } from './shared/first-screen.js';
-import type { Block, Finding, Note, Page, Reporter, Table } from './shared/page.js';
+import type { Block, Finding, Note, Page, Reporter, ReportStyle, Table } from './shared/page.js';
 
 export default {
   name: 'html',
   help: 'an HTML report with charts',
-  render(given) {
-    const page = withLoadOnce(given);
+  render(given, { linkTo }) {
+    const page = withLinks(withLoadOnce(given), linkTo);
     const { title, blocks, repeat, folder, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
     const hasAnimations = blocks.some(hasScene);
@@ -60,6 +60,12 @@ export default {
     return `${text}\n`;
   },
 } satisfies Reporter;
+
+/** Replaces the folder in the link of each row by the address of its report. */
+function withLinks(page: Page, linkTo: ReportStyle['linkTo']): Page {
+  const linked = ({ rows }: Table) => rows.map((row) => (row.link ? { ...row, link: linkTo?.(row.link) ?? null } : row));
+  return { ...page, blocks: page.blocks.map((block) => (block.kind === 'table' ? { ...block, rows: linked(block) } : block)) };
+}
 
 function hasScene(block: Block): boolean {
   const trace = block.kind === 'diagnostic' ? block.trace : block;
@@ -171,7 +177,9 @@ function tableSection(table: Table, labels: readonly string[]): Part {
       legend,
     ]);
   }
+  const hasDetails = table.columns.some(({ cells }) => cells.some(({ detail }) => detail !== undefined));
   return html`${table.title ? html`<h2>${prose(table.title)}</h2>` : nothing}
+    ${hasDetails ? html`<p class="hint">Click a result to see what happened.</p>` : nothing}
     <div class="card ${isLong(table) ? 'long' : ''}" tabindex="0" role="group" aria-label="${table.title || 'Results'}">
       ${isLong(table) ? filterOf('Filter the results') : nothing} ${tableOf(table, labels)}
     </div>

@@ -3,6 +3,7 @@ import { shownNames } from '../base/outside-data.js';
 import { maskIfSecret } from '../base/passwords.js';
 import { formatCount } from '../base/units.js';
 import { sum } from '../base/sum.js';
+import { curveNines } from './percentile-curve.js';
 import type { Hold, Plan, Replay, ReplayedRequests, RunResult } from '../contract/index.js';
 
 /** All rows of a file, in time order. */
@@ -70,7 +71,8 @@ function recordedOf({ waitsMs, gaveUp }: Traffic, first: number, end: number): P
   if (waitsMs === null) return {};
   const { at, mean } = statisticsOf(waitsMs.subarray(first, end));
   const waitMs = { mean, p50: at(0.5), p90: at(0.9), p99: at(0.99), max: at(1) };
-  return { recorded: { waitMs, gaveUp: gaveUp && sum([...gaveUp.subarray(first, end)]) } };
+  const curveMs = curveNines(end - first).map((nines) => at(1 - 10 ** -nines));
+  return { recorded: { waitMs, curveMs, gaveUp: gaveUp && sum([...gaveUp.subarray(first, end)]) } };
 }
 
 /** Returns the text of `--columns` that reads a file in the same way again. Undefined if it has no header. */

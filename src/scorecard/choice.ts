@@ -2,16 +2,18 @@
 import type { LockFindingName } from '../contract/index.js';
 import { generatedLocks } from '../rules/lock-sources.js';
 import { isOpen, isSafe, type ScorecardCell } from './cell.js';
-import type { ScorecardRow } from './row.js';
+import { serversOf, type ScorecardRow } from './row.js';
 import { deathCellOf, events, faultCell, fullTitleOf, titleOf } from './events.js';
 
 export interface Choice {
   /** The recommended lock for avoiding duplicate work. Missing if no lock can be recommended. */
   readonly simplest?: ScorecardRow;
+  /** The user's lock, if nothing speaks against keeping it. */
+  readonly kept?: ScorecardRow;
   /** All locks that are suitable for avoiding duplicate work, and not clearly slower than the fastest one. */
   readonly fast: readonly ScorecardRow[];
-  /** Locks that can still be acquired while one server is down. */
-  readonly available: readonly ScorecardRow[];
+  /** Locks that can still be acquired while one of their servers is down. Those that stay safe then come first. */
+  readonly survivors: readonly ScorecardRow[];
   /** Locks whose fencing tokens kept shared data safe in all tests, followed by those that need durable commits. */
   readonly fenced: readonly ScorecardRow[];
 }
@@ -74,6 +76,8 @@ const takeovers: ReadonlySet<string> = new Set([
   'cut-one-way',
 ]);
 
+const isBrokenByTakeover = ({ fault, outcome }: ScorecardCell): boolean => outcome === 'BROKEN' && takeovers.has(fault);
+
 /**
  * Returns the fault tests that this lock fails, but the basic one-server Redis lock (`single`) does not. Ignores
  * the predicted failures of a takeover, because `single` has no replica.
@@ -95,6 +99,7 @@ function isUsable(row: ScorecardRow, rows: readonly ScorecardRow[]): boolean {
   // A failed load test counts only if it was simulated. Real-time results depend on the speed of this machine.
   if (hasMistake || freeLockUs === null || (underLoad?.carries === false && underLoad.time === 'virtual')) return false;
   if (row.confirmation?.carries === false) return false;
+  if (row.benchmark !== undefined && !['meets', 'measured'].includes(row.benchmark.outcome)) return false;
   if (lockTest === undefined) return true;
   return (
     lockTest.untested.length === 0 &&
@@ -125,13 +130,19 @@ function isFenced(row: ScorecardRow): boolean {
  */
 export function choose(rows: readonly ScorecardRow[]): Choice {
   const usable = rows.filter((row) => isUsable(row, rows));
-  const fast = fastestOf(usable);
-  // Prefer a built-in lock. The user's lock was tested on servers that may be simpler than the production setup.
-  const simplest = fast.find(({ lockTest }) => lockTest === undefined) ?? fast[0];
+  const hasLimits = usable.some(({ benchmark }) => benchmark?.outcome === 'meets');
+  const fast = hasLimits ? usable.toSorted((a, b) => serversOf(a) - serversOf(b)) : fastestOf(usable);
+  const kept = usable.find(({ lockTest, underLoad }) => lockTest !== undefined && underLoad?.carries !== false);
+  // Without limits, prefer a built-in lock. The user's was tested on servers that may be simpler than in production.
+  const simplest = hasLimits ? (kept ?? fast[0]) : (fast.find(({ lockTest }) => lockTest === undefined) ?? fast[0]);
+  const losesLocks = ({ cells }: ScorecardRow): number => Number(cells.some(isBrokenByTakeover));
   return {
     ...(simplest === undefined ? {} : { simplest }),
+    ...(kept && { kept }),
     fast,
-    available: usable.filter((row) => deathCellOf(row)?.outcome === 'held'),
+    survivors: usable
+      .filter((row) => serversOf(row) > 1 && deathCellOf(row)?.outcome === 'held')
+      .toSorted((a, b) => losesLocks(a) - losesLocks(b) || serversOf(a) - serversOf(b)),
     fenced: usable
       .filter(isFenced)
       .toSorted((a, b) => Number(a.backend === 'postgres') - Number(b.backend === 'postgres')),

@@ -14,6 +14,8 @@ export interface ScorecardEvent {
   readonly name: RowName;
   /** The row's label, as it reads in the middle of a sentence. */
   readonly title: string;
+  /** The name of the fault in the first table. Only the rows that all designs get have one. */
+  readonly brief?: string;
   readonly text: string;
   /** `own` is the table of a user's lock. `further` is only in the full report. */
   readonly tables: readonly ('designs' | 'own' | 'further')[];
@@ -130,6 +132,7 @@ export const events: readonly ScorecardEvent[] = [
   {
     name: 'holder crashes',
     title: 'holder crashes',
+    brief: 'crash',
     text: "The holder's process is killed.",
     tables: ['designs', 'own'],
     ...byRun('holder crashes', () => ({ fault: 'crash-holder@500ms', duration: '6s' })),
@@ -138,6 +141,7 @@ export const events: readonly ScorecardEvent[] = [
   {
     name: 'holder pauses',
     title: 'holder stalls past its TTL',
+    brief: 'stall',
     text: 'The holder checks its lease, stalls for longer than the TTL, as in a GC pause, and then writes.',
     tables: ['designs'],
     cellOf: (row) => faultCell(row, 'pause-before-write'),
@@ -145,6 +149,7 @@ export const events: readonly ScorecardEvent[] = [
   {
     name: 'connection ends',
     title: 'its connection drops',
+    brief: 'lost connection',
     text: 'The holder stalls before it writes, and meanwhile its connection to PostgreSQL drops.',
     tables: ['designs'],
     isCondition: true,
@@ -160,6 +165,7 @@ export const events: readonly ScorecardEvent[] = [
   {
     name: 'server dies',
     title: 'a primary dies permanently',
+    brief: 'failover',
     text: 'The primary, the leader, or one Redlock master is killed and never returns. A replica takes over, if there is one.',
     tables: ['designs', 'own'],
     ...byRun('server dies', (design) => failover('crash', design)),
@@ -168,6 +174,7 @@ export const events: readonly ScorecardEvent[] = [
   {
     name: 'replica lags',
     title: 'replica lags, long TTL',
+    brief: 'failover',
     text: 'The primary dies, and the promoted replica lacks the newest lock. The TTL is longer than the failover.',
     tables: ['designs'],
     isCondition: true,
@@ -190,6 +197,7 @@ export const events: readonly ScorecardEvent[] = [
   {
     name: 'servers split',
     title: 'network partition',
+    brief: 'partition',
     text: 'Half of the clients stay with the primary, or with a minority that includes the leader. The others reach only the remaining servers.',
     tables: ['designs'],
     ...byRun('servers split', (design) => !isOwn(design) && !hasRedisReplicas(design) && serverSplit),
@@ -199,6 +207,7 @@ export const events: readonly ScorecardEvent[] = [
   {
     name: 'server restarts',
     title: 'a primary restarts with data',
+    brief: 'restart',
     text: 'The primary, the leader, or one Redlock master is killed, and restarts with its data.',
     tables: ['designs', 'own'],
     ...byRun(
@@ -211,6 +220,7 @@ export const events: readonly ScorecardEvent[] = [
   {
     name: 'one copy lost',
     title: 'a primary restarts empty',
+    brief: 'empty restart',
     text: 'One server restarts without its data. For a Redlock, the key was set on all servers.',
     tables: ['designs', 'own'],
     ...onAllServers('one copy lost', 'restart-empty'),
@@ -218,12 +228,14 @@ export const events: readonly ScorecardEvent[] = [
   },
   {
     ...onBareMajority('restart-empty'),
+    brief: 'empty restart*',
     text: 'The key is set on a bare majority, such as 3 of 5 servers. One of them restarts without its data.',
     tables: ['designs', 'own'],
   },
   {
     name: 'one clock jumps',
     title: "a primary's clock jumps",
+    brief: 'clock jump',
     text: "One server's clock jumps past the end of all leases. For a Redlock, the key was set on all servers.",
     tables: ['designs'],
     ...onAllServers('one clock jumps', 'clock-jump'),
@@ -231,6 +243,7 @@ export const events: readonly ScorecardEvent[] = [
   },
   {
     ...onBareMajority('clock-jump'),
+    brief: 'clock jump*',
     text: 'The key is set on a bare majority, such as 3 of 5 servers. The clock of one of them jumps.',
     tables: ['designs'],
   },

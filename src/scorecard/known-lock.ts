@@ -20,7 +20,7 @@ export async function testKnownLock(
 ): Promise<ScorecardRow | undefined> {
   if (partial || own.hasMistake || own.missing !== undefined) return undefined;
   try {
-    const code = await options.writeCode(design, { ttlMs: 1000, retryMs: 20 });
+    const code = await options.writeCode(design, {});
     if (code === null) return undefined;
     const { rows } = await runScorecard({
       ...options,
@@ -28,6 +28,7 @@ export async function testKnownLock(
       withEvents: [code.file],
       hasOnlyEvents: true,
       load: null,
+      benchmark: null,
       finished: new FinishedTests(null),
       // Shards get no replica in the failover tests, so a lock that got one would not be comparable.
       resolve: (given) =>

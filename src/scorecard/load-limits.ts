@@ -1,7 +1,7 @@
 /** Calculates whether a workload is feasible, and which TTL and retry delays suit it, without running a lock. */
 import { longestJobMs } from '../rules/hold.js';
 import { hottestShare } from '../rules/keys.js';
-import type { Load } from '../contract/index.js';
+import type { Hold, Load } from '../contract/index.js';
 import { keyLimitHz } from '../measure/metrics/capacity.js';
 
 export interface Shortage {
@@ -44,9 +44,9 @@ function occupiedMs({ holdMs, latencyMs }: Load): number {
 export const assumedPauseMs = 1_000;
 
 /** Returns the length of the job that a TTL must outlast: the longest one, or one of twice the average length. */
-export const coveredJobMs = (load: Load): number => Math.max(2 * load.holdMs, longestJobMs(load));
+export const coveredJobMs = (load: Hold): number => Math.max(2 * load.holdMs, longestJobMs(load));
 
-export function ttlFor(load: Load): number {
+export function ttlFor(load: Hold & Pick<Load, 'latencyMs'>): number {
   return roundUp(coveredJobMs(load) + 2 * Math.max(0, ...load.latencyMs) + assumedPauseMs);
 }
 

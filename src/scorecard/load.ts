@@ -7,6 +7,7 @@ import { omit } from '../base/omit.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatSettingMs } from '../base/units.js';
 import { highestCarried, overloadOf, toleratedLoss } from '../measure/metrics/capacity.js';
+import { failedShare } from '../measure/metrics/failed.js';
 import { overloadOfRun, rateReached } from '../measure/metrics/run-validity.js';
 import {
   LockbenchError,
@@ -36,6 +37,8 @@ export interface LoadResult {
   /** True if `mostHz` was limited by this machine rather than by the lock. */
   readonly isLowerBound: boolean;
   readonly waitUs: Readonly<Record<'p50' | 'p99', number | null>>;
+  /** The share of the jobs that did not get their lock in time. Missing unless the lock sustains the load. */
+  readonly failedShare?: number | null;
   /** Explains why the test had no clear result. Otherwise empty. */
   readonly why: string;
   /** Command line that runs this workload as a benchmark in real time. */
@@ -70,7 +73,7 @@ export interface WrittenCode {
 
 export interface LoadOptions {
   /** Resolves with null if `init --like` has no code for this lock. */
-  writeCode(strategy: string, settings: LockSettings): Promise<WrittenCode | null>;
+  writeCode(strategy: string, settings: Partial<LockSettings>): Promise<WrittenCode | null>;
   readonly load: Load;
   readonly resolve: Resolve;
   readonly lockTests: LockTests;
@@ -92,6 +95,8 @@ const keptUpShare = 0.9;
 /** A real job keeps its key about this much longer than a simulated one, because timers are late and code takes time. */
 const realJobExtraMs = 1;
 export const usualWaitMs = 5000;
+/** The mean retry delay of the generated `single` in ms. */
+export const generatedRetryMs = 20;
 /** Limits for the length of the last run in ms. The lower one gives a job the time to give up. */
 const [leastLastRunMs, mostLastRunMs] = [8000, 30_000];
 
@@ -222,7 +227,7 @@ export async function tryLoad(strategy: string, options: LoadOptions): Promise<L
     const mostHz = await capacityOf(load, { hz: most.reachedHz, lost: most.lateShare! }, carries, async (rateHz) =>
       isCarried(rateHz, await run({ ...trial, load: { ...load, rateHz } })),
     );
-    const waits = carries && { waitUs: { p50: usual.waitUs.p50, p99: usual.waitUs.p99 } };
+    const waits = carries && { waitUs: { p50: usual.waitUs.p50, p99: usual.waitUs.p99 }, failedShare: usual.lateShare };
     return { ...emptyResult(strategy, options, settings), time: 'virtual', carries, mostHz, ...waits };
   });
   return virtual ?? inRealTime(strategy, options, settings);
@@ -261,7 +266,7 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
       const tried = await run({ ...paceOf({ ...load, rateHz: Number(hz.toPrecision(3)) }), duration: `${seconds}s` });
       return tried !== undefined && overloadOfRun(tried) === null;
     });
-    const waits = carries && { waitUs: { p50: paced.waitUs.p50, p99: paced.waitUs.p99 } };
+    const waits = carries && { waitUs: { p50: paced.waitUs.p50, p99: paced.waitUs.p99 }, failedShare: failedShare(paced) };
     return { ...empty, carries, mostHz, isLowerBound, ...waits };
   } catch (error) {
     return { ...empty, why: reasonOf(error) };

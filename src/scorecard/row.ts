@@ -1,4 +1,5 @@
 import type { BackendName, LockTest, TopologyKind } from '../contract/index.js';
+import type { BenchmarkResult } from './benchmark.js';
 import type { ScorecardCell } from './cell.js';
 import type { Confirmation, LoadResult } from './load.js';
 
@@ -39,11 +40,16 @@ export interface ScorecardRow {
   readonly breaksWithoutFault?: string;
   /** Result under the user's workload. Missing if no workload was tested. */
   readonly underLoad?: LoadResult;
+  /** Result under recorded traffic or with thresholds, in place of `underLoad`. */
+  readonly benchmark?: BenchmarkResult;
   /** Result of the real run before the recommendation. Missing if the lock was no candidate. */
   readonly confirmation?: Confirmation;
   /** One test result for each selected fault that applies to this lock. */
   readonly cells: readonly ScorecardCell[];
 }
+
+/** Returns the number of servers on which a lock was tested. */
+export const serversOf = ({ setUp, servers }: ScorecardRow): number => (setUp ? setUp.nodes + setUp.replicas : servers);
 
 export function bugsOf(test: LockTest | undefined): LockTest['findings'] {
   return test?.findings.filter(({ isMistake }) => isMistake) ?? [];

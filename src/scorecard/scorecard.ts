@@ -1,8 +1,9 @@
 /** Tests locks with faults, one lock and one fault at a time, and compares the results with the predictions. */
-import { type Fault, type Load, type LockTest } from '../contract/index.js';
+import { type Fault, type Load, type LockTest, type Plan } from '../contract/index.js';
 import { silent, type Observer } from '../base/observer.js';
 import { claimsOf, lockTestsOf } from '../measure/run/own-locks.js';
 import { repeatedAlone } from './alone.js';
+import { benchmarkLocks, loadOfBenchmark, type BenchmarkLoad } from './benchmark.js';
 import { confirmChoice } from './last-step.js';
 import { tryLoad, type LoadOptions, type LoadResult, type Tuning } from './load.js';
 import { bugsOf, type ScorecardRow } from './row.js';
@@ -32,6 +33,8 @@ export interface Scorecard {
   readonly exitCode?: number;
   /** The workload that the user described. Missing if the user gave none. */
   readonly load?: Load;
+  /** Recorded traffic, or a load with thresholds. It takes the place of `load`. */
+  readonly benchmark?: BenchmarkLoad;
   /** The best TTL and retry delay for the recommended lock under the user's workload. Missing if none were found. */
   readonly tuning?: Tuning;
 }
@@ -48,6 +51,8 @@ export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
   resolve: Resolve;
   readonly trials: number;
   readonly load: Load | null;
+  /** The benchmark of recorded traffic, or of a load with thresholds. Default: none */
+  readonly benchmark?: Plan | null;
   /** The scorecard's own folder. Each run gets a folder inside it. */
   readonly out: string;
   /** Stores finished tests, so that an interrupted run can resume. */
@@ -62,7 +67,7 @@ export function runScorecard(options: ScorecardOptions): Promise<Scorecard> {
 }
 
 async function testLocks(options: ScorecardOptions, observer: Observer): Promise<Scorecard> {
-  const { strategies, faults, resolve, signal, finished, trials, load } = options;
+  const { strategies, faults, resolve, signal, finished, trials, load, benchmark } = options;
   const choices = choicesOf(options);
   if (strategies.length > 0) observer.phase('measuring the uncontended acquire time of each lock');
   const { measured, missing } = await measureFreeLocks(options, finished);
@@ -110,6 +115,8 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
     observer.phase(`testing ${strategy} under your load`);
     underLoad.set(strategy, await tryLoad(strategy, { ...options, load, lockTests }));
   }
+  const sound = [...measured].flatMap(([strategy, { lockTest }]) => (bugsOf(lockTest).length > 0 ? [] : strategy));
+  const benchmarks = benchmark && (await benchmarkLocks(sound, benchmark, { ...options, lockTests }, observer));
   const withoutFault = (strategy: string): string | undefined =>
     [...cells].find(([test, cell]) => test.strategy === strategy && cell.breaksWithoutFault)?.[1].command;
   const placeholders = tests.map((test) => cells.get(test) ?? emptyCell(test, interrupted));
@@ -121,6 +128,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
     const { nodes, replicas } = used.strategies[0].topology;
     const { freeLockUs = null, lockTest } = measured.get(strategy) ?? {};
     const [why, breaksWithoutFault, loaded] = [missing.get(strategy), withoutFault(strategy), underLoad.get(strategy)];
+    const benchmarked = benchmarks?.get(strategy);
     return {
       strategy,
       backend,
@@ -137,6 +145,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
       ...(backend === 'postgres' && claims.lease === 'session' ? { endsWithSession: true } : {}),
       ...(breaksWithoutFault === undefined ? {} : { breaksWithoutFault }),
       ...(loaded === undefined ? {} : { underLoad: loaded }),
+      ...(benchmarked && { benchmark: benchmarked }),
       cells: tests
         .filter((test) => test.strategy === strategy)
         .map((test) => cells.get(test) ?? placeholders[tests.indexOf(test)])
@@ -191,6 +200,7 @@ async function testLocks(options: ScorecardOptions, observer: Observer): Promise
     full: finished.file !== null,
     rows,
     ...(load === null ? {} : { load }),
+    ...(benchmark && { benchmark: loadOfBenchmark(benchmark) }),
     ...(tuning === null ? {} : { tuning }),
   };
 }

@@ -2,6 +2,7 @@
  * Writes the two text formats of HdrHistogram: the interval log (`.hlog`, in ns) and the percentile distribution
  * (`.hgrm`, in us).
  */
+import { curveNines } from '../../rules/percentile-curve.js';
 import { decodeFromCompressedBase64, HistogramLogWriter, type Histogram } from 'hdr-histogram-js';
 import { latencyNames, type EncodedHistogram, type LatencyName, type StoredHistograms } from '../../contract/index.js';
 
@@ -78,22 +79,13 @@ export interface CurvePoint {
   readonly us: number;
 }
 
-const pointsPerNine = 20;
-/**
- * A percentile is shown only if at least this many samples are above it. With fewer samples, the percentile would
- * depend on chance.
- */
-const fewestAbove = 10;
-
 /**
  * Merges the histograms, and returns their percentiles for a chart. Returns an empty list if there are too few samples.
  */
 export function percentileCurve(encoded: readonly EncodedHistogram[]): readonly CurvePoint[] {
   const histogram = merged(encoded);
   if (histogram === null) return [];
-  const last = Math.floor(pointsPerNine * Math.log10(histogram.totalCount / fewestAbove));
-  return Array.from({ length: Math.max(0, last + 1) }, (_, at) => {
-    const nines = at / pointsPerNine;
+  return curveNines(histogram.totalCount).map((nines) => {
     return { nines, us: Math.max(1, histogram.getValueAtPercentile(100 * (1 - 10 ** -nines))) / nsPerUs };
   });
 }

@@ -212,7 +212,7 @@ function edgesMsOf({ spec: { plan, strategy }, shared }: MeasuredRound): readonl
   const [openNs, closeNs] = controlOf(shared).window;
   const windowMs = (closeNs - openNs) / 1e6;
   // The settings of a user's lock are compared with their thresholds by an interval, whatever the load is.
-  return plan.isLongRound === true || strategy.envValues !== undefined
+  return plan.isLongRound === true || (plan.replay ?? strategy.envValues) !== undefined
     ? blockEdgesMs(windowMs, slotMsOf(plan))
     : [0, windowMs];
 }

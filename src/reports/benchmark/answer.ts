@@ -1,11 +1,11 @@
 /** The sentences of a run: what went wrong stands above the tables, and the notes below them. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
-import { inWords, plural, rangeText } from '../../base/words.js';
+import { firstFew, inWords, plural, rangeText } from '../../base/words.js';
 import { layoutOf, exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
-import { assess, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
+import { assess, exitCodeOf, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
 import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
 import { rateReached, wasOnlyRejected } from '../../measure/metrics/run-validity.js';
 import { lacksSamples } from '../../measure/metrics/thresholds.js';
@@ -20,6 +20,8 @@ import { loadAnswer, rampDetails } from './diagnosis.js';
 import { measuredText } from './facts.js';
 import { isUndecided } from '../../measure/metrics/status.js';
 import { troubleAnswer } from './fault-answer.js';
+import { hotKeyTexts } from './hottest-keys.js';
+import { limitsText } from '../shared/text.js';
 import { mainTable } from './main-table.js';
 import { outageNotes } from './outages.js';
 import { overlapWithoutLock, refusalAnswer, uniqueKeyAnswer } from './refusals.js';
@@ -69,6 +71,7 @@ export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare
     ...loadAnswer(runs),
     ...runs.flatMap(ungrantedAnswer),
     ...thresholdAnswer(runs),
+    ...(isSweep ? [] : metAnswer(result)),
     ...runs.flatMap(uniqueKeyAnswer),
     ...runs.flatMap(refusalAnswer),
     ...simulated.flatMap(simulationCaveats),
@@ -83,7 +86,7 @@ export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare
   ];
   const speed = speedFindings(result);
   const notes = [
-    ...noted('always', [...speed.conclusions, ...speed.caveats]),
+    ...noted('always', [...(isSweep ? [] : hotKeyTexts(runs)), ...speed.conclusions, ...speed.caveats]),
     ...tableNotes(runs),
     ...noted('always', [
       ...runs.flatMap(soakNotes),
@@ -184,6 +187,20 @@ function invalidAnswer(run: RunResult): readonly string[] {
     .concat(ignoredTexts(run));
 }
 
+function meetText(runs: readonly RunResult[]): string {
+  const count = new Set(runs.flatMap(({ thresholds }) => thresholds.map(({ text }) => text))).size;
+  return `${shortNamesOf(runs)} ${plural(runs.length, 'meets', 'meet')} ${limitsText(count)}`;
+}
+
+const meetsAll = (run: RunResult): boolean =>
+  run.thresholds.length > 0 && run.thresholds.every((one) => one.ok && !isUndecided(one, run)) && exitCodeOf([run], false) === exitCodes.ok;
+
+/** Gives the answer of a run whose thresholds were all met, which must come before any caveat. */
+export function metAnswer({ runs, exitCode }: Result): readonly string[] {
+  const limited = runs.filter(({ thresholds }) => thresholds.length > 0);
+  return exitCode === exitCodes.ok && limited.length > 0 && limited.every(meetsAll) ? [`${meetText(limited)}.`] : [];
+}
+
 export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   // Skips runs that ended too early to measure their thresholds, for example after Ctrl-C.
   const all = runs
@@ -198,9 +215,13 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   if (failed.every(({ threshold }) => threshold.isUnconfirmed))
     return [`${unconfirmedText(failed.map(({ run }) => run))}.`];
   const [{ run, threshold }] = failed;
+  const [failing, meeting] = [[...new Set(failed.map((one) => one.run))], runs.filter(meetsAll)];
+  if (meeting.length > 0) {
+    const values = failed.map((one) => `${one.threshold.metric} ${one.threshold.observed === null ? 'has no value' : measuredText(one.threshold, one.run)}`);
+    return [`${meetText(meeting)}; ${shortNamesOf(failing)} ${plural(failing.length, 'does', 'do')} not (${firstFew(values).join(', ')}).`];
+  }
   const value = failed.length === 1 && threshold.observed !== null ? ` (measured ${measuredText(threshold, run)})` : '';
   const which = texts.length > 2 ? '' : `: ${inWords(texts)}${value}`;
-  const failing = [...new Set(failed.map((one) => one.run))];
   const isEveryLock = all.every((one) => failing.some(({ strategy }) => strategy === one.run.strategy));
   const locks = isEveryLock ? '' : ` for ${shortNamesOf(failing)}`;
   return [`${failed.length} of ${all.length} ${plural(all.length, 'threshold')} failed${locks}${which}.`];

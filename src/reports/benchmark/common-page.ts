@@ -30,6 +30,7 @@ import { failoverSummary } from './failover-answer.js';
 import { failoverBars, failoverRuns } from './failover-table.js';
 import { faultFacts } from './faults.js';
 import { pointsOf, suiteOf, type SuiteTexts } from './for-ci.js';
+import { sharedReplay } from './recording.js';
 import { simulatedLocks, withDiagnostics } from './simulated.js';
 import { thresholdBarsOf } from './threshold-bars.js';
 import { excerptTraces, unseenCommands } from './traffic.js';
@@ -84,6 +85,7 @@ export function commonPage(
     points: runs.filter((run) => !runsWithoutLock(run)).flatMap((run) => pointsOf(run, result)),
     ...thresholdBarsOf(runs.map((run) => ({ run }))),
     exactWaitsUpTo: exactWaitsUpTo(runs),
+    recordedWaitsMs: sharedReplay(runs)?.recorded?.curveMs,
     overTime: runs.filter((run) => !isEventful(run) && run.series.length > 0).map(timelineOf),
     ...(shareZones(runs) && { zones: zoneMapOf(runs) }),
   };

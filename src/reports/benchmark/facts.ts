@@ -1,3 +1,4 @@
+import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
 import { countOf, plural } from '../../base/words.js';
 import { isUndecided } from '../../measure/metrics/status.js';
 import {
@@ -213,7 +214,7 @@ export function thresholdFacts({ runs }: Result): readonly Fact[] {
   const facts = runs.flatMap((run) =>
     run.thresholds.map((threshold) => ({
       labels: [run.strategy],
-      text: `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${loadOfThreshold(threshold, run, run.freeKey ? ' (contended)' : '')}: ${thresholdText(threshold, run)}`,
+      text: endedBeforeMetrics(run) ? `? ${threshold.text}: not measured, because the run ended early` : `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${loadOfThreshold(threshold, run, run.freeKey ? ' (contended)' : '')}: ${thresholdText(threshold, run)}`,
     })),
   );
   const byText = Map.groupBy(facts, ({ text }) => text);

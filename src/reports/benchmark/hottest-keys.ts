@@ -8,6 +8,7 @@ import { failedShareOfKey } from '../../measure/metrics/failed.js';
 import { notableShare, runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { subjectOf } from '../../rules/subject.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
+import { partsOfMeanWait } from './contention.js';
 import { atLeast } from './waits.js';
 
 const statistics = ['mean', 'p50', 'p90', 'p99', 'max'] as const;
@@ -36,6 +37,20 @@ function failedCell(figures: KeyResult): Cell {
 function waitCell({ waitUs }: KeyResult, statistic: (typeof statistics)[number]): Cell {
   const cell = numberCell(waitUs[statistic], formatUs);
   return waitUs.atLeast?.includes(statistic) ? atLeast(cell) : cell;
+}
+
+/** Says where the waiting is, for the lock with the longest mean wait, if one key causes most of it. */
+export function hotKeyTexts(runs: readonly RunResult[]): readonly string[] {
+  const run = runs.filter((one) => !runsWithoutLock(one)).toSorted((a, b) => (b.waitUs.mean ?? 0) - (a.waitUs.mean ?? 0)).at(0);
+  const all = run?.hottestKeys ?? [];
+  const waitOf = ({ waitUs }: KeyResult): number => (waitUs.mean ?? 0) * waitUs.count;
+  const hot = all.find((one) => one.key !== null && waitOf(one) > sum(all, waitOf) / 2);
+  if (run === undefined || hot === undefined || run.faults.length > 0) return [];
+  const [requests, waiting] = [hot.requests / sum(all, (one) => one.requests), waitOf(hot) / sum(all, waitOf)];
+  const shares = `${labelOf(hot, run)} has ${formatPercent(requests, 2)} of the requests and ${formatPercent(waiting, 2)} of the waiting.`;
+  const parts = partsOfMeanWait(run);
+  const idle = parts && ` For ${formatPercent(parts.noJobUs / run.waitUs.mean!, 2)} of all waiting, no job was running.`;
+  return [`${runs.length > 1 ? `With ${run.strategy}, ` : ''}${shares}${idle ?? ''}`];
 }
 
 /** Returns the table, or nothing if no run has a key that stands out. */

@@ -69,6 +69,7 @@ export function loadHeadingWith(run: RunResult, faults: readonly string[]): Head
     run.givenTtlMs === undefined
       ? `TTL ${formatSettingMs(ttlMs)}`
       : ownLeaseText(run.lockTest ?? {}, ttlMs, run.longestLeaseMs),
+    run.lockTest?.isSearchSkipped === true && 'no search for bugs',
     workload !== 'hold' && `workload ${workload}`,
     holder === 'naive' && 'holder naive',
     ...distancesOf(run),

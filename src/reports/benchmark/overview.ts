@@ -8,11 +8,12 @@ import { longestOutage } from '../../measure/metrics/outage.js';
 import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import type { PageContent } from '../shared/page.js';
-import { controlNotes, failureAnswer, partialAnswer, replicaAnswer, summaryOfRun, thresholdAnswer } from './answer.js';
+import { controlNotes, failureAnswer, metAnswer, partialAnswer, replicaAnswer, summaryOfRun, thresholdAnswer } from './answer.js';
 import { rampDetails } from './diagnosis.js';
 import { untestedTexts } from './exit-line.js';
 import { troubleAnswer } from './fault-answer.js';
 import { faultTextsOf, loadHeadingWith, retryHeading, sharedHeading } from './loads.js';
+import { hotKeyTexts } from './hottest-keys.js';
 import { metricCell } from './main-table.js';
 import { hasFaults, hasPassed, shortNamesOf, wasHit } from './run-facts.js';
 import { speedFindings } from './speed.js';
@@ -41,14 +42,13 @@ function passText(runs: readonly RunResult[]): string {
   if (assessments.some(({ hasTwoHolders }) => hasTwoHolders))
     return 'Holders overlapped, but no guarantee was violated.';
   const checked = sum(assessments, ({ checkedAcquires }) => checkedAcquires);
-  const hasThresholds = runs.some(({ thresholds }) => thresholds.length > 0);
-  return `No violations in ${countOf(checked, 'acquire')}${hasThresholds ? ', and all thresholds were met' : ''}.`;
+  return `No violations in ${countOf(checked, 'acquire')}.`;
 }
 
 /** Returns the sentence that explains the exit code of a lock's benchmark. */
 export function verdictTexts(result: Result): readonly string[] {
   const { exitCode, runs } = result;
-  if (exitCode === exitCodes.ok) return [passText(runs)];
+  if (exitCode === exitCodes.ok) return [[...metAnswer(result), passText(runs)].join(' ')];
   if (exitCode === exitCodes.threshold) return thresholdAnswer(runs);
   if (exitCode !== exitCodes.violation) return partialAnswer(result);
   // The answer starts with the violation of a lock, but ends with that of the strategy `none`.
@@ -138,7 +138,8 @@ export function lockOverview(page: PageContent, result: Result): OverviewParts {
   // In a run that passes, the comparison of the waits answers the question, so it precedes what went wrong.
   const waits = result.exitCode === exitCodes.ok ? waitConclusions(result) : [];
   const omitsFailedShare = !result.partial && !hasViolation && waitConclusions(result).length > 0;
-  const problems = omitsFailedShare ? summaryOfRun(result, { omitsFailedShare }).answer : page.answer;
+  const stated = omitsFailedShare ? summaryOfRun(result, { omitsFailedShare }).answer : page.answer;
+  const problems = stated.filter((text) => !metAnswer(result).includes(text));
   const hit = runs.filter((run) => wasHit(run) && !runsWithoutLock(run));
   const answer = [...new Set([...verdict, ...waits, ...problems, ...(recoveries ? [] : unaffectedTexts(hit))])];
   const [faultResult] = troubleAnswer(hit);
@@ -152,6 +153,7 @@ export function lockOverview(page: PageContent, result: Result): OverviewParts {
     title: titleOf('Benchmark of', runs),
     statements: [
       ...answer,
+      ...(hasViolation ? [] : hotKeyTexts(runs)),
       ...[...reasons, ...fitting, ...rampDetails(runs)].slice(0, Math.max(0, places)),
       ...comparison,
     ],

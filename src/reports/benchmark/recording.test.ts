@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Replay } from '../../contract/index.js';
 import { mainTables } from './lock-page.js';
-import { recordedReplay, result, run } from './testing.js';
+import { freeKey, recordedReplay, result, run } from './testing.js';
 
 function lastRowOf(...replays: Replay[]): string[] {
   const [{ rows, columns }] = mainTables(result(replays.map((replay, at) => run(`lock${at}`, { replay }))));
@@ -30,4 +30,13 @@ it('shows no percentile with too few samples, and no share that the log does not
 it('shows no recording beside replays of different parts', () => {
   const recorded = { ...recordedReplay.recorded!, gaveUp: 1 };
   expect(lastRowOf(recordedReplay, { ...recordedReplay, recorded })[0]).toBe('lock1');
+});
+
+it('keeps the recording with the replay, below an uncontended phase', () => {
+  const [{ rows }] = mainTables(result([run('lock', { replay: recordedReplay, freeKey: freeKey() })]));
+  expect(rows.map(({ label, heading }) => [label, heading === rows[1].heading])).toEqual([
+    ['lock', false],
+    ['lock', true],
+    ['recorded', true],
+  ]);
 });

@@ -1,10 +1,14 @@
 /** Puts what a log has recorded below the results of its replay, so that users see whether the replay is faithful. */
+import { omit } from '../../base/omit.js';
 import { formatFigure } from '../../base/units.js';
 import type { Replay, RunResult } from '../../contract/index.js';
 import { metricNamed, neededSamples } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 
-function valuesOf({ waitMs, gaveUp }: NonNullable<Replay['recorded']>, requests: number): Map<string, number | null> {
+/** Returns the metrics that a log has recorded, by name. Undefined if it has no waits. */
+export function recordedValues({ recorded, requests }: Replay): ReadonlyMap<string, number | null> | undefined {
+  if (recorded === undefined) return undefined;
+  const { waitMs, gaveUp } = recorded;
   const waits = Object.entries(waitMs).map(([statistic, ms]) => {
     const name = `wait.${statistic}`;
     return [name, requests < neededSamples(name) ? null : 1000 * ms] as const;
@@ -12,12 +16,16 @@ function valuesOf({ waitMs, gaveUp }: NonNullable<Replay['recorded']>, requests:
   return new Map([...waits, ...(gaveUp === null ? [] : [['failed', gaveUp / requests] as const])]);
 }
 
-/** Adds the row "recorded" to a table whose columns are named after metrics, if all runs replay the same waits. */
+/** Returns the replay of these runs, if all of them replay the same waits. */
+export function sharedReplay(runs: readonly RunResult[]): Replay | undefined {
+  return new Set(runs.map(({ replay }) => JSON.stringify(replay?.recorded))).size > 1 ? undefined : runs.at(0)?.replay;
+}
+
+/** Adds the row "recorded" below the replay, to a table whose columns are named after metrics. */
 export function withRecording(table: Table, runs: readonly RunResult[]): Table {
-  const parts = new Set(runs.map(({ replay }) => JSON.stringify(replay?.recorded)));
-  const replay = runs.at(0)?.replay;
-  if (replay?.recorded === undefined || parts.size > 1 || table.rows.length === 0) return table;
-  const values = valuesOf(replay.recorded, replay.requests);
+  const replay = sharedReplay(runs);
+  const values = replay && recordedValues(replay);
+  if (values === undefined || table.rows.length === 0) return table;
   const cellOf = ({ group, title }: Column): Cell => {
     const name = group === undefined ? title : `${group}.${title}`;
     const [value, metric] = [values.get(name), metricNamed(name)];
@@ -27,7 +35,7 @@ export function withRecording(table: Table, runs: readonly RunResult[]): Table {
   const pace = runs.some((run) => run.replay?.speed !== 1) ? ', at the recorded rate' : '';
   return {
     ...table,
-    rows: [...table.rows, { ...table.rows[0], label: 'recorded' }],
+    rows: [...table.rows, { ...omit(table.rows.at(-1)!, 'link'), label: 'recorded' }],
     columns: table.columns.map((column) => ({ ...column, cells: [...column.cells, cellOf(column)] })),
     remarks: [...table.remarks, `recorded: what the log says about the same requests${pace}. It changes no verdict.`],
   };

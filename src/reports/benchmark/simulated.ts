@@ -63,6 +63,7 @@ export function bugAnswer(run: RunResult): string[] {
 export function simulationCaveats(run: SimulatedLock): readonly string[] {
   const { strategy, lockTest } = run;
   if (lockTest === undefined || bugsOf(run).length > 0) return [];
+  if (lockTest.isSearchSkipped) return [];
   if (lockTest.isUnsearched)
     return [`${strategy}: only the base cases ran before the benchmark, and no faults were injected into them.`];
   const serious = graveNotes(lockTest.findings).length;
@@ -97,9 +98,11 @@ function trailingBlocks(run: SimulatedLock): readonly Block[] {
   const hasBugs = bugsOf(run).length > 0;
   const serious = graveNotes(findings);
   const warnings = warningsOf(lockTest).filter((one) => !serious.includes(one));
+  // The heading of a benchmark's load names the lock's own lease.
+  const isInLoad = (one: LockFinding): boolean => run.verdicts !== undefined && explainsTtl(one);
   const accepted = findings.filter(({ isAccepted, story }) => isAccepted && story?.mistake != null);
   const blocks: Block[] = [
-    ...warnings.map((one) => diagnosticOf(one, { ...common, isDetail: hasBugs && !affectsResults(one) })),
+    ...warnings.map((one) => diagnosticOf(one, { ...common, isDetail: hasBugs ? !affectsResults(one) : isInLoad(one) })),
     ...accepted.map((one) => diagnosticOf(one, { ...common, isDetail: true })),
   ];
   if (!coverage || hasBugs || lockTest.isUnsearched) return blocks;

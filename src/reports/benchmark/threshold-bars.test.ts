@@ -76,5 +76,5 @@ it('does not show a close call as met', () => {
 });
 
 it('comes with a verdict that names the lock that failed', () => {
-  expect(runPage(two()).answer).toContain('1 of 2 thresholds failed for b: wait.p99<100ms (measured 200ms).');
+  expect(runPage(two()).answer).toContain('a meets your limit; b does not (wait.p99 200ms).');
 });

@@ -39,21 +39,25 @@ function drawRows(
     return html`<text class="name" x="0" y="${topOf(row) + 14}">${name}</text>`;
   });
   const drawn = columns.map(({ title, cells, full, limit }, column) => {
-    const x = left + column * columnWidth;
+    const start = left + column * columnWidth;
+    // With a limit, the values stand before the bars. A value beyond the line would look like a failure.
+    const x = limit ? start + letterWidth * (longestText + 2) : start;
     const widthOf = (value = 0): number => (value > 0 ? (fullWidth * value) / full : 0);
     const limitX = x + widthOf(limit?.value);
     const bars = cells.map((cell, row) => {
       const [y, width] = [topOf(row) + barOffset, widthOf(cell.value)];
-      const textX = Math.max(x + width, limitX) + 6;
+      const textX = limit ? start : x + width + 6;
       if (cell.value === undefined) return html`<text class="soft" x="${textX}" y="${y + 14}">${cell.text}</text>`;
       const [mark, colour] = lookOf(cell, limit !== undefined, locks.indexOf(labels[row]));
       const bar = html`<rect x="${x}" y="${y}" width="${width}" height="${barHeight}" rx="3" fill="${colour}" />`;
       return html`${width > 0 ? bar : nothing}<text x="${textX}" y="${y + 14}">${mark} ${cell.text}</text>`;
     });
     const anchor = limitX - x > fullWidth / 2 ? 'end' : 'start';
-    const line = html`<path class="wanted" d="M${limitX},${headHeight - 4}V${bottom}" />
+    // The line leaves out the names, which can stand above the bars.
+    const pieces = cells.map((_, row) => `M${limitX},${topOf(row) + barOffset - 2}v${barHeight + (isStacked ? 4 : 10)}`);
+    const line = html`<path class="wanted" d="${pieces.join('')}" />
       <text x="${limitX}" y="${bottom + 14}" text-anchor="${anchor}">limit ${limit?.text ?? ''}</text>`;
-    return html`<text class="soft" x="${x}" y="${labelHeight}">${title}</text>${bars}${limit ? line : nothing}`;
+    return html`<text class="soft" x="${start}" y="${labelHeight}">${title}</text>${bars}${limit ? line : nothing}`;
   });
   return { height: bottom + (columns.some(({ limit }) => limit) ? labelHeight + 4 : 0), content: [...names, ...drawn] };
 }

@@ -2,6 +2,7 @@
 import type { LatencyName, StoredHistograms } from '../../contract/index.js';
 import { formatCount, formatFigure, formatSettingMs } from '../../base/units.js';
 import { percentileCurve } from '../../measure/record/hdr-text.js';
+import { pointsPerNine } from '../../rules/percentile-curve.js';
 import type { Page, Trend } from '../shared/page.js';
 import {
   capacityText,
@@ -28,6 +29,8 @@ interface Curve {
   readonly detail?: string;
   readonly colour: string;
   readonly points: readonly Point[];
+  /** Points that get a dot. Default: all */
+  readonly dots?: readonly Point[];
   /** Points of an additional thin line without a label, such as the median. */
   readonly thin?: readonly Point[];
   /** Points that get a red cross. */
@@ -49,8 +52,6 @@ interface Axes {
   /** The unit of the x-axis. */
   readonly unit?: string;
   readonly format: (y: number) => string;
-  /** True to draw a dot at every data point. False draws a dot only at the end of each curve. */
-  readonly hasMarks: boolean;
 }
 
 /** Draws the latency of each lock by percentile, with logarithmic axes. Returns null if no latency was recorded. */
@@ -58,7 +59,7 @@ export function percentileChart(
   stored: readonly StoredHistograms[],
   latency: LatencyName | 'freeKey',
   labels: readonly string[],
-  { flaws, exactWaitsUpTo }: Pick<Page, 'flaws' | 'exactWaitsUpTo'>,
+  { flaws, exactWaitsUpTo, recordedWaitsMs = [] }: Pick<Page, 'flaws' | 'exactWaitsUpTo' | 'recordedWaitsMs'>,
 ): { readonly draw: (size: ChartSize) => Markup; readonly hint: string } | null {
   const all = [...Map.groupBy(stored, ({ strategy }) => strategy)].map(([label, of]) => {
     const recorded = percentileCurve(
@@ -68,15 +69,19 @@ export function percentileChart(
     const points = recorded.filter(({ nines }) => nines <= ninesOf(exactUpTo / 100) + 0.01);
     return { label, points, isCut: points.length < recorded.length };
   });
-  const found = all.filter(({ points }) => points.length > 1);
+  // A logarithmic axis cannot show a wait of 0.
+  const logged = recordedWaitsMs.flatMap((ms, at) => (ms > 0 ? { nines: at / pointsPerNine, us: 1000 * ms } : []));
+  const recording = latency === 'wait' && all.length > 0 ? [{ label: 'recorded', points: logged }] : [];
+  const found = [...all, ...recording].filter(({ points }) => points.length > 1);
   const cut = all.filter(({ isCut }) => isCut).map(({ label }) => label);
   const omission = cut.length === 0 ? '' : ` Waits that are only lower bounds are not drawn (${cut.join(', ')}).`;
   if (found.length === 0) return null;
   const mostNines = Math.max(...found.flatMap(({ points }) => points.map(({ nines }) => nines)));
   const curves = found.map(({ label, points }) => ({
     label: flaws?.has(label) ? `${label} (${flaws.get(label)})` : label,
-    colour: colourOf(labels.indexOf(label)),
+    colour: points === logged ? 'var(--soft)' : colourOf(labels.indexOf(label)),
     points: points.map(({ nines, us }): Point => [nines / mostNines, us]),
+    dots: points.filter(({ nines }) => nines === 2).map(({ us }): Point => [2 / mostNines, us]),
   }));
   const example = [100, 10].find((count) => Math.log10(count) <= mostNines + 0.01);
   const meaning =
@@ -101,12 +106,11 @@ export function percentileChart(
           text: share === 0 ? 'fastest' : `${Number((share * 100).toFixed(3))} %`,
         })),
       format: (us) => formatSettingMs(us / 1000),
-      hasMarks: false,
     });
   };
   return {
     draw: (size) => forBothLayouts('Latency by percentile', drawIn, size),
-    hint: `Lower is better.${meaning} Both axes are logarithmic.${omission}`,
+    hint: `Lower is better.${mostNines >= 2 ? ' A dot marks the p99.' : ''}${meaning} Both axes are logarithmic.${omission}`,
   };
 }
 
@@ -150,7 +154,6 @@ export function trendChart({ title, unit, xAxis, curves }: Trend, size: ChartSiz
           return at % every === 0 ? { x: shareOf(tick), text } : [];
         }),
         format: (value) => (unit === 'us' ? formatSettingMs(value / 1000) : formatFigure(value, unit)),
-        hasMarks: true,
         ...(isLoad && { unit: xAxis }),
       },
     );
@@ -177,7 +180,7 @@ function logAxis(values: readonly number[]): {
 function drawCurves(
   curves: readonly Curve[],
   layout: Layout,
-  { labels, unit, format, hasMarks }: Axes,
+  { labels, unit, format }: Axes,
 ): { height: number; content: readonly Markup[] } {
   const hasShortNames = curves.every(
     ({ label, detail = '' }) => label.length <= sideLetters && detail.length <= sideLetters + 4,
@@ -221,7 +224,7 @@ function drawCurves(
       ),
       ...labels.map(
         (label) =>
-          html`<text
+          html`<line class="grid" x1="${x(label.x)}" x2="${x(label.x)}" y1="${top}" y2="${bottom + 6}" /><text
             class="soft x-label"
             x="${x(label.x)}"
             y="${bottom + 24}"
@@ -267,8 +270,8 @@ function drawCurves(
           ? []
           : html`<circle class="ring" cx="${x(marked[0])}" cy="${y(marked[1])}" r="9" stroke="${colour}" />`,
       ),
-      ...curves.flatMap(({ colour, points }) =>
-        (hasMarks ? points : points.slice(-1)).map(
+      ...curves.flatMap(({ colour, points, dots = points }) =>
+        dots.map(
           ([share, value]) => html`<circle cx="${x(share)}" cy="${y(value)}" r="3.5" fill="${colour}" />`,
         ),
       ),

@@ -1,5 +1,5 @@
 /**
- * JavaScript code of the HTML report. It makes tables sortable and adds a filter to long tables. If the browser does
+ * JavaScript code of the HTML report. It makes tables sortable, adds a filter to long tables, and keeps the focus in an open popup. If the browser does
  * not run scripts, the page still shows all data.
  */
 export const script = `
@@ -20,7 +20,7 @@ for (const table of document.querySelectorAll('table.sortable')) {
       };
       // Cells without a number come last in both directions.
       const compare = (a, b) =>
-        typeof a !== typeof b ? (typeof a === 'number' ? -1 : 1) : sign * (typeof a === 'number' ? a - b : a.localeCompare(b));
+        typeof a !== typeof b ? (typeof a === 'number' ? -1 : 1) : sign * (typeof a === 'number' ? a - b : a.localeCompare(b, 'en', { numeric: true }));
       for (const body of table.tBodies)
         body.append(...[...body.querySelectorAll('tr:not(.heading)')].sort((a, b) => compare(keyOf(a), keyOf(b))));
     });
@@ -35,6 +35,9 @@ for (const input of document.querySelectorAll('input[type=search]')) {
     for (const row of rows) row.hidden = !words.every((word) => textOf(row).toLowerCase().includes(word));
     for (const heading of input.closest('.card').querySelectorAll('.heading'))
       heading.hidden = heading.parentNode.querySelector('tr:not(.heading, [hidden])') === null;
+    input.nextElementSibling.textContent = rows.every((row) => row.hidden) ? 'No row matches this filter.' : '';
   });
 }
+for (const popup of document.querySelectorAll('[popover]'))
+  popup.addEventListener('keydown', (event) => event.key === 'Tab' && event.preventDefault());
 `;

@@ -14,7 +14,7 @@ function variables(values: readonly string[]): string {
 const rowsAsBlocks = (
   table: string,
 ): string => `${table} tbody{display:grid;grid-template-columns:repeat(auto-fill,minmax(260px,1fr));column-gap:32px}
-${table} thead{display:none}${table} tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}${table} tbody th{display:block;border:0}
+${table} caption{display:table-caption}${table} thead{display:none}${table} tbody tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}${table} tbody th{display:block;border:0}
 ${table} td{display:flex;justify-content:space-between;padding:3px 5px;border:0}${table} td::before{content:attr(data-title);color:var(--soft);text-align:left;padding-right:8px}${table} td:not(:has(.pill)),${table} td::before{overflow-wrap:anywhere}${table} button.cell{flex:none}${table} .bar{display:none}${table} tr.heading{grid-column:1/-1}`;
 
 /** Styles of the HTML report, for light and dark screens, phones and printers. */
@@ -62,15 +62,15 @@ h1 .pill{font-size:.8em;border-radius:8px;margin-right:4px}
 .labelled{display:grid;grid-template-columns:minmax(5em,max-content) minmax(50%,1fr);gap:6px 14px;align-items:baseline;margin:10px 0}.labelled dd{margin:0}
 .option{white-space:nowrap}
 tr[hidden]{display:none}
-.long{max-height:75vh;padding-top:0}
-.long input{margin:14px 0 4px}
-.long thead{position:sticky;top:0;background:var(--card);z-index:1}
+input+.hint{margin:4px 0}
+caption{display:none;text-align:left;color:var(--soft);font-size:14px}
+a{color:var(--blue)}
 td{position:relative}
 .bar{position:absolute;left:10px;bottom:3px;height:3px;border-radius:2px;width:calc((100% - 20px)*var(--share))}
 table.wide th,table.wide td{white-space:normal;padding:8px 5px}
 table.wide tbody th{overflow-wrap:anywhere;min-width:7.5em}
 table.wide thead .name{overflow-wrap:anywhere}
-table.wraps tbody th{white-space:normal;overflow-wrap:anywhere;min-width:8em}
+table.wraps tbody th{white-space:normal;min-width:8em}
 table.wide .pill{max-width:10em;padding:1px 7px;font-size:13px;border-radius:12px;text-align:center}
 @media screen and (min-width:1160px){main:not(.overview) .card:has(>table.wide.many){margin-inline:max(-140px,(920px - 100vw)/2)}}
 th button{font:inherit;color:inherit;background:none;border:0;padding:0;cursor:pointer;text-align:inherit}
@@ -99,7 +99,7 @@ li .pill{margin-right:8px}
 td small,th small{font-weight:400;display:block;color:var(--soft);font-size:12px}
 summary{cursor:pointer}
 button.cell{font:inherit;color:inherit;background:none;border:0;padding:0;cursor:pointer;min-width:24px;text-align:right}
-button.cell:hover .pill{text-decoration:underline}
+button.cell,button.cell .pill{text-decoration:underline dotted;text-underline-offset:3px}
 [popover]{width:min(680px,94vw);max-height:88vh;padding:18px 22px;border:1px solid var(--line);border-radius:12px;background:var(--card);color:var(--ink);font-size:16px;text-align:left;white-space:normal}
 [popover]::backdrop{background:#0007}
 [popover] h3{margin:0}[popover] li{padding:4px 0;font-size:14px}[popover] button{font:inherit;padding:4px 14px}
@@ -138,10 +138,10 @@ svg .refused{fill:var(--green-back);stroke:var(--green)}
 svg .green{fill:var(--green);font-weight:650}
 svg .silent{fill:var(--card);stroke:var(--red)}
 @media screen and (max-width:620px){main{padding:24px 14px 48px}.card{padding:12px}svg.wide,svg.half{display:none}svg.narrow{display:block}
-.lead{font-size:16px}th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;overflow-wrap:anywhere;min-width:84px}thead th,.pill{font-size:12px}.swatch{margin-right:5px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}}
+.lead{font-size:16px}th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;min-width:84px}thead th,.pill{font-size:12px}.swatch{margin-right:5px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}}
 @media screen and (max-width:1159px){${rowsAsBlocks('table.wide.many')}}
 @media screen and (max-width:620px){${rowsAsBlocks('table.wide')}}
-@media screen and (max-width:620px){table.wraps thead{display:none}table.wraps tbody tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));align-items:end;padding:4px 0}
+@media screen and (max-width:620px){table.wraps caption{display:table-caption}table.wraps thead{display:none}table.wraps tbody tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));align-items:end;padding:4px 0}
 table.wraps tbody tr+tr{border-top:1px solid var(--line)}table.wraps tbody th{grid-column:1/-1;border:0;padding:3px 5px}table.wraps .bar{display:none}
 table.wraps td{border:0;padding:3px 5px;text-align:left;white-space:normal}table.wraps td::before{content:attr(data-title);display:block;color:var(--soft);font-size:11px;line-height:1.2}}
 @media screen and (max-width:620px){table.wraps th[data-option]::before{content:attr(data-option) ' '}
@@ -149,5 +149,5 @@ main.overview:has(header+.charts){display:flex;flex-direction:column}main.overvi
 .overview header>:not(.caveats){order:-2}.overview header+.charts{order:-1}}
 @page{margin:12mm}
 @media print{th,td,thead th,td .pill{font-size:11px}th,td{padding:5px 4px}thead th,tbody th{white-space:normal}.charts svg.half{display:none}.charts svg.half+svg.narrow{display:block}
-table.wide th,table.wide td{padding:5px 2px;font-size:10px}table.wide .pill{font-size:10px;padding:1px 2px;max-width:6em}table.wide .swatch{margin-right:3px}.long{max-height:none}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
+table.wide th,table.wide td{padding:5px 2px;font-size:10px}table.wide .pill{font-size:10px;padding:1px 2px;max-width:6em}table.wide .swatch{margin-right:3px}main{padding:0;max-width:none}.card,li,svg{break-inside:avoid}h2{break-after:avoid}input{display:none}}
 `;

@@ -1,4 +1,5 @@
 /** Renders the tables of the HTML report. */
+import { parseDurationMs } from '../../base/units.js';
 import {
   fullTitleOf,
   type Block,
@@ -60,11 +61,11 @@ const figures = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 6, us
 
 /** Returns an input that filters the rows of the table in the same card. It is hidden if scripts are off. */
 export function filterOf(text: string): Markup {
-  return html`<input type="search" placeholder="${text}" aria-label="${text}" hidden />`;
+  return html`<input type="search" placeholder="${text}" aria-label="${text}" hidden /><p class="hint" role="status"></p>`;
 }
 
 function fieldText(field: Field): string {
-  if (typeof field === 'number') return figures.format(field);
+  if (typeof field === 'number') return Number.isInteger(field) ? String(field) : figures.format(field);
   return field === null ? '' : String(field);
 }
 
@@ -82,6 +83,8 @@ export function tableOf(
   const idOf = (column: Column, row: number): string => `${label}-${column.title}-${row}`.replaceAll(/\W+/g, '-');
   const isWide = wantsWide ?? columns.length > usualColumns;
   const wraps = !isWide && columns.length > phoneColumns && rows.length <= longTable;
+  // An indented row adds to the row above it, so sorting would change its meaning.
+  const isSortable = rows.every((row) => /^\S/.test(row.label));
   const groups = neighbours(columns);
   const hasGroups = groups.some(([group]) => group !== '');
   const sections = [...Map.groupBy([...rows.keys()], (at) => rows[at].heading ?? '')];
@@ -92,18 +95,20 @@ export function tableOf(
           <th scope="rowgroup" colspan="${columns.length + 1}">${heading}${groupResult(result)}</th>
         </tr>`;
   const rowOf = (at: number, section: readonly number[]): Markup => {
-    const { label: name, about } = rows[at];
+    const { label: name, about, link } = rows[at];
+    const shown = link ? html`<a href="${link}">${name}</a>` : name;
     const colour = colourOf(labels.indexOf(name));
     return html`<tr>
-      <th scope="row" ${hasValueLabels ? html` data-option="${label}"` : nothing}>
-        ${labels.includes(name) ? html`<i class="swatch" style="background:${colour}"></i>` : nothing}${name}${about === undefined ? nothing : html`<small>${about}</small>`}
+      <th scope="row" ${hasValueLabels ? html` data-option="${label}" ${settingValue(name)}` : nothing}>
+        ${labels.includes(name) ? html`<i class="swatch" style="background:${colour}"></i>` : nothing}${shown}${about === undefined ? nothing : html`<small>${about}</small>`}
       </th>
       ${columns.map((column) => tableCell(column, at, section, colour, idOf(column, at)))}
     </tr>`;
   };
   return html`<table
-    class="sortable ${isWide ? 'wide' : ''} ${columns.length > fewColumns ? 'many' : ''} ${wraps ? 'wraps' : ''}"
+    class="${isSortable ? 'sortable' : ''} ${isWide ? 'wide' : ''} ${columns.length > fewColumns ? 'many' : ''} ${wraps ? 'wraps' : ''}"
   >
+    <caption>${label}</caption>
     <thead>
       ${
         hasGroups
@@ -127,6 +132,12 @@ export function tableOf(
   </table>`;
 }
 
+/** Lets a setting such as `25` or `1s` sort by its value. */
+function settingValue(text: string): Markup {
+  const value = /^[\d.]+$/.test(text) ? Number(text) : parseDurationMs(text);
+  return value === null ? nothing : html`data-value="${String(value)}"`;
+}
+
 function groupResult(result: Cell | undefined): Markup {
   return result === undefined ? nothing : html` <span class="result">${cellOf(result)}</span>`;
 }
@@ -146,7 +157,7 @@ function tableCell(column: Column, row: number, section: readonly number[], colo
       <button class="cell" popovertarget="${id}">${cellOf(cell)}</button>${detailOf(cell.detail, id)}
     </td>`;
   if (column.isLeftAligned) return html`<td class="left" data-title="${title}">${cellOf(cell)}</td>`;
-  if (cell.value === undefined) return html`<td data-title="${title}">${cellOf(cell)}</td>`;
+  if (cell.value === undefined) return html`<td data-title="${title}" ${column.isLabel ? settingValue(cell.text) : nothing}>${cellOf(cell)}</td>`;
   const share = cell.value / Math.max(...section.map((at) => cells[at].value ?? 0), 1e-9);
   const bar =
     hasBars === true ? html`<i class="bar" style="--share:${share.toFixed(3)};background:${colour}"></i>` : nothing;
@@ -166,7 +177,7 @@ function detailOf({ title, texts, story = [], command = '' }: NonNullable<Cell['
           </ul>`
     }
     ${command === '' ? nothing : html`<p><code class="command">${command}</code></p>`}
-    <button popovertarget="${id}" popovertargetaction="hide">Close</button>
+    <button popovertarget="${id}" popovertargetaction="hide" autofocus>Close</button>
   </div>`;
 }
 

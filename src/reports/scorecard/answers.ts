@@ -8,7 +8,8 @@ import { choose, isBrokenByReplica, mostNamed, untestedOf } from '../../scorecar
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice, postgresCondition, postgresConditionDocs } from '../shared/advice.js';
 import type { LabelledLine, LabelledLines } from '../shared/diagnostic-blocks.js';
-import { unsafeCount } from './first-sentence.js';
+import { unsafeCount } from './cells.js';
+import { whyInconclusive } from './decision.js';
 
 /** The sources of fencing tokens to suggest if none of the tested locks has reliable ones. */
 const tokenSources = ['etcd', 'postgres-lease'];
@@ -39,8 +40,8 @@ function codeLines(row: ScorecardRow, judged: readonly ScorecardRow[]): readonly
   const source = row.lockTest === undefined ? sourceOf(row.strategy) : null;
   if (source === null) return [];
   const { command, isPackage, substitute } = source;
-  const code = row.confirmation?.code ?? command;
-  if (substitute === undefined) return [{ label: isPackage ? 'install' : 'generate', code }];
+  const code = row.benchmark?.code ?? row.confirmation?.code ?? command;
+  if (substitute === undefined || row.benchmark?.code) return [{ label: isPackage ? 'install' : 'generate', code }];
   if (judged.some(({ strategy }) => strategy === substitute.design)) return [];
   return [{ label: 'nearest', text: `${substitute.text}:`, code }];
 }
@@ -55,7 +56,7 @@ function untestedLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
 }
 
 function duplicateWorkLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
-  const { simplest, fast, available } = choose(rows);
+  const { simplest, fast, survivors } = choose(rows);
   if (simplest === undefined) return [{ label: 'use', text: 'none of these locks' }];
   const lines: LabelledLine[] = [
     { label: 'use', text: `${named([simplest])}: ${aboutLock(simplest)}` },
@@ -64,9 +65,8 @@ function duplicateWorkLines(rows: readonly ScorecardRow[]): readonly LabelledLin
       rows.filter((row) => !fast.includes(row)),
     ),
   ];
-  // A user's lock may have survived only because its test added a replica.
-  const others = available.filter(({ lockTest }) => lockTest === undefined).slice(0, mostNamed);
-  if (others.length > 0 && !available.includes(simplest))
+  const others = survivors.slice(0, mostNamed);
+  if (others.length > 0 && !survivors.includes(simplest))
     lines.push({ label: 'or', text: `${named(others)}, to survive the loss of a server` });
   return [...lines, ...untestedLines([simplest])];
 }
@@ -154,7 +154,7 @@ export function recommendationOf(rows: readonly ScorecardRow[]): LabelledLines {
 export function adviceOf(rows: readonly ScorecardRow[]): readonly string[] {
   const { simplest } = choose(rows);
   const texts: string[] = [];
-  if (simplest !== undefined)
+  if (simplest !== undefined && simplest.benchmark?.outcome !== 'meets')
     texts.push(
       'Against duplicate jobs, the scorecard recommends the first listed lock that has no known bug and is not far slower than the fastest. It prefers built-in locks.',
     );
@@ -181,8 +181,11 @@ export function rejectedTexts(rows: readonly ScorecardRow[]): readonly string[] 
  * @param tuned The lock whose final load test is reported with its settings instead.
  */
 export function notesOf(rows: readonly ScorecardRow[], tuned: string | undefined): readonly string[] {
-  return rows.flatMap(({ strategy, missing, breaksWithoutFault, confirmation }) => {
-    const notes: string[] = [];
+  return rows.flatMap(({ strategy, missing, breaksWithoutFault, confirmation, benchmark }) => {
+    const notes = benchmark?.figures?.warnings.map((text) => `Warning for ${strategy} under your load: ${text}`) ?? [];
+    if (benchmark?.outcome === 'unsafe') notes.push(`${strategy} was unsafe under your load, without any fault`);
+    if (benchmark?.outcome === 'inconclusive')
+      notes.push(`${strategy} has no valid result under your load: ${whyInconclusive(benchmark)}`);
     if (confirmation?.carries === null && strategy !== tuned)
       notes.push(`The final load test of ${strategy} was inconclusive, because ${confirmation.why}`);
     if (missing !== undefined) notes.push(`${strategy} was not tested: ${missing.replace(/\.$/, '')}`);

@@ -10,7 +10,7 @@ import { eventOf, fullTitleOf, type ScorecardEvent } from '../../scorecard/event
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { fencingAdvice } from '../shared/advice.js';
 import type { Cell } from '../shared/page.js';
-import { cellOf, definitionOf, outcomeLabels, type Result, type Term } from './vocabulary.js';
+import { cellOf, definitionOf, isUnsafe, outcomeLabels, type Result, type Term } from './vocabulary.js';
 
 /** Returns the outcome that was predicted instead of this cell's. Undefined if the result is no surprise. */
 export function missedPrediction(cell: ScorecardCell): NonNullable<ScorecardCell['prediction']> | undefined {
@@ -101,6 +101,9 @@ export function resultOf(row: ScorecardRow, cell: ScorecardCell, trials = 1): Re
   if (blocked === undefined || definitionOf(result.term).kind === 'unsafe') return result;
   return { term: 'blocked', trials: [blocked, cell.trials] };
 }
+
+export const unsafeCount = (row: ScorecardRow): number =>
+  row.cells.filter((cell) => isUnsafe(resultOf(row, cell))).length;
 
 function methodOf(cell: ScorecardCell): readonly string[] {
   const { simulated, trials } = cell;

@@ -1,11 +1,9 @@
 /** Builds the scorecard's tables, with a row for each fault and a column for each lock. */
 import { ownLeaseText } from '../../rules/lease-text.js';
-import { painter } from '../../base/terminal-text.js';
 import { formatSettingMs, formatUs } from '../../base/units.js';
 import { countOf, inWords } from '../../base/words.js';
 import { deathCellOf, events, isQuorum, type ScorecardEvent } from '../../scorecard/events.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
-import { layOut } from '../shared/grid.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { capitalised } from '../shared/text.js';
 import { cellFor, resultIn } from './cells.js';
@@ -18,8 +16,8 @@ interface Line {
   readonly cellOf: (row: ScorecardRow) => Cell;
 }
 
-const locksPerTable = 4;
-const terminalColumns = 80;
+/** A wide screen has room for this many locks. A terminal continues a table below. */
+const locksPerTable = 8;
 const firstServerFault = events.findIndex(({ name }) => name === 'server dies');
 
 /** The labels differ, because the HTML report makes the IDs of its popovers from them. */
@@ -86,34 +84,15 @@ function tableOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): Tab
     ...(kind === 'further' && rows.some(hasEvents) ? { isDetail: true } : { isLeading: true }),
     isWide: true,
     rows: lines.map(({ label }) => ({ label })),
-    columns: rows.map((row) => ({ title: row.strategy, cells: lines.map(({ cellOf }) => cellOf(row)) })),
+    columns: rows.map((row) => withTwoLineHead({ title: row.strategy, cells: lines.map(({ cellOf }) => cellOf(row)) })),
     remarks: [],
   };
-}
-
-function fits(table: Table): boolean {
-  return layOut(table, Infinity, painter(false)).lines.every(({ length }) => length <= terminalColumns);
 }
 
 /** Breaks a name such as "failover-sentinel" at its first hyphen. */
 function withTwoLineHead(column: Column): Column {
   const [, top, bottom] = /^(\w+-)(.+)$/.exec(column.title) ?? [];
   return top === undefined ? column : { ...column, head: [top, bottom] };
-}
-
-interface Part {
-  readonly rows: readonly ScorecardRow[];
-  readonly table: Table;
-}
-
-/** Halves the locks until each table fits into a terminal. */
-function partsOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): readonly Part[] {
-  const table = tableOf(rows, kind, trials);
-  if (fits(table)) return [{ rows, table }];
-  const narrow = { ...table, columns: table.columns.map(withTwoLineHead) };
-  if (fits(narrow) || rows.length <= 2) return [{ rows, table: narrow }];
-  const half = Math.ceil(rows.length / 2);
-  return [rows.slice(0, half), rows.slice(half)].flatMap((some) => partsOf(some, kind, trials));
 }
 
 /** Names the timers that determine the downtimes, because production usually has longer ones. */
@@ -152,7 +131,7 @@ function remarksOf(rows: readonly ScorecardRow[], kind: Kind, shown: readonly Sc
   return remarks;
 }
 
-/** Divides the table of a user's lock in two, because the HTML report would hide its last rows behind a scrollbar. */
+/** Divides the table of a user's lock in two, so that each half fits on a screen. */
 function splitAtServerFaults(table: Table, shown: readonly ScorecardEvent[]): readonly Table[] {
   const count = shown.filter((event) => events.indexOf(event) >= firstServerFault).length;
   const at = table.rows.length - count;
@@ -172,10 +151,8 @@ function numbered(tables: readonly Table[]): readonly Table[] {
 
 /** Returns one or more tables. The last one has the legend for all of them. */
 export function eventTables(rows: readonly ScorecardRow[], kind: Kind, trials: number): Table[] {
-  const parts = Array.from({ length: Math.ceil(rows.length / locksPerTable) }, (_, at) =>
-    partsOf(rows.slice(at * locksPerTable, (at + 1) * locksPerTable), kind, trials),
-  )
-    .flat()
+  const parts = [...Map.groupBy(rows, (_, at) => Math.floor(at / locksPerTable)).values()]
+    .map((some) => ({ rows: some, table: tableOf(some, kind, trials) }))
     .filter(({ table }) => table.rows.length > 0);
   const results = parts.flatMap((part) =>
     eventsOf(part.rows, kind).flatMap((event) => part.rows.map((row) => resultIn(row, event, trials, kind === 'own'))),

@@ -1,4 +1,4 @@
-/** Builds the report of `lockbench scorecard`: a verdict, a recommendation, and how each lock handles each fault. */
+/** Builds the report of `lockbench scorecard`: the decision with its table, how each lock handles each fault, and the recommendations. */
 import { commandLine } from '../../base/command-line.js';
 import { shellQuoted } from '../../base/shell-text.js';
 import { exitCodes } from '../../contract/index.js';
@@ -10,6 +10,7 @@ import type { Block, Note, Page, JunitCase, TestSuite } from '../shared/page.js'
 import { aboutLock, adviceOf, notesOf, recommendationOf, rejectedTexts } from './answers.js';
 import { resultOf } from './cells.js';
 import { conditionNotes } from './conditions.js';
+import { decisionTable } from './decision-table.js';
 import { mitigationBlocks } from './mitigations.js';
 import { eventTables, hasEvents } from './events.js';
 import { listsOf } from './lists.js';
@@ -28,12 +29,12 @@ interface Layout {
   readonly isMeasured: boolean;
 }
 
-function layoutOf({ rows, known, load }: Scorecard, exitCode: number): Layout {
+function layoutOf({ rows, known, load, benchmark }: Scorecard, exitCode: number): Layout {
   const shown = rows.filter((row) => !hasBug(row) && row.breaksWithoutFault === undefined);
   return {
     shown,
     own: rows.slice(0, 1).find((row) => shown.includes(row) && row.lockTest && hasEvents(row)),
-    areDesignsDetail: known !== undefined && load === undefined && exitCode === exitCodes.ok,
+    areDesignsDetail: known !== undefined && (load ?? benchmark) === undefined && exitCode === exitCodes.ok,
     isMeasured: rows.some(({ freeLockUs }) => freeLockUs !== null),
   };
 }
@@ -66,20 +67,22 @@ export function scorecardPage(
 
 function blocksOf(card: Scorecard, { shown, own, areDesignsDetail, isMeasured }: Layout): readonly Block[] {
   const { rows, known, trials, load, tuning, full } = card;
-  const ownBlocks =
-    own === undefined ? [] : [...eventTables(known ? [own, known] : [own], 'own', trials), ...problemBlocks(own, card)];
   const comparison = [
+    ...eventTables(shown, 'designs', trials),
     ...(isMeasured ? [recommendationOf(rows)] : []),
     ...(load === undefined ? [] : loadBlocks(load, shown, tuning)),
-    ...eventTables(shown, 'designs', trials),
     ...mitigationBlocks(shown),
   ];
-  return [
-    ...bugBlocks(rows),
-    ...ownBlocks,
+  const ofOwn = [
+    ...(own === undefined ? [] : [...eventTables(known ? [own, known] : [own], 'own', trials), ...problemBlocks(own, card)]),
     ...warningBlocks(rows),
     ...coverageBlocks(rows),
-    ...(areDesignsDetail ? comparison.map((block) => ({ ...block, isDetail: true })) : comparison),
+  ];
+  const tested = shown.filter(({ missing }) => missing === undefined);
+  return [
+    ...bugBlocks(rows),
+    ...(tested.length === 0 ? [] : [decisionTable(tested, card)]),
+    ...(areDesignsDetail ? [...ofOwn, ...comparison.map((block) => ({ ...block, isDetail: true }))] : [...comparison, ...ofOwn]),
     ...eventTables(shown, 'further', trials),
     ...listsOf(shown, full, trials),
   ];

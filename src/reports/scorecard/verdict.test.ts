@@ -3,7 +3,6 @@ import type { ScorecardCell } from '../../scorecard/cell.js';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import { firstScreenOf } from '../shared/first-screen.js';
 import { cell, cleanSearch, event, loadResult, pageOf, row } from './cards.testing.js';
-import { designAnswer } from './first-sentence.js';
 import { statusIn } from '../shared/testing.js';
 
 type Given = Parameters<typeof pageOf>;
@@ -12,23 +11,10 @@ const topOf = (...given: Given): readonly string[] => firstScreenOf(pageOf(...gi
 const lostData = cell('restart-empty', 'BROKEN');
 const single = row('single', [event('server dies', 'no lock'), event('network splits', 'held'), lostData]);
 const failover = row('failover', [event('server dies', 'held'), event('network splits', 'BROKEN'), lostData]);
-const redlock = row('redlock', [event('one copy lost', 'held'), lostData], { topology: 'quorum', servers: 5 });
 const own = (cells: ScorecardCell[], more: Partial<ScorecardRow> = {}) =>
   row('own', cells, { lockTest: cleanSearch, ...more });
 
 describe('a comparison of built-in locks', () => {
-  it.each<[RegExp, ...ScorecardRow[]]>([
-    [/permanently: single is unavailable\. Network partition: failover is unsafe\.$/, single, failover],
-    [/^single and redlock are unsafe under at least one fault\.$/, single, redlock],
-    [/^All 3 locks are unsafe [^.]*\.$/, single, single, single],
-    [/4 of 5 locks are unavailable/, single, single, single, single, failover],
-    [/^single is unsafe .* seen for c, but 5 tests have no result\.$/, single, row('c', [cell('cut', 'held')])],
-    [/^No violation was seen, but 6 tests/, row('c', [cell('cut', 'held'), cell('kill', 'not decided')])],
-    [/^c is unsafe/, row('c', [cell('restart', 'held')], { endsWithSession: true })],
-    [/^single is unsafe [^.]*\.$/, single, row('c', [cell('kill', 'not tested')])],
-    [/^Inconclusive/, row('c', [cell('kill', 'not decided')])],
-  ])('is summarised as %s', (text, ...rows) => expect(designAnswer(rows).join(' ')).toMatch(text));
-
   it('does not say PASS about unsafe locks', () => {
     expect(pageOf([single, failover]).verdict).toEqual({ kind: 'plain', outcome: 'undecided' });
   });
@@ -107,9 +93,6 @@ describe('the status line', () => {
     const [dropped, stale] = [event('connection breaks', 'no lock'), cell('pause-before-write', 'late write')];
     const lock = own([dropped, stale, event('planned switch', 'no lock'), event('server dies', 'no lock')]);
     const known = row('known', [dropped, event('planned switch', 'held'), event('server dies', 'not decided')]);
-    expect(topOf([lock, row('single', [stale])], { known }).slice(2)).toEqual([
-      expect.stringMatching(/^Worse .*: planned failover\.$/),
-      expect.stringMatching(/^Not specific .*: connection drops during a job; holder stalls past its TTL\.$/),
-    ]);
+    expect(topOf([lock, row('single', [stale])], { known })).toContainEqual(expect.stringMatching(/^Worse .*: planned failover\.$/));
   });
 });

@@ -1,6 +1,6 @@
 /**
  * Builds the first lines of a scorecard. A user's lock or load passes or fails, so it gets a status line. A comparison
- * of built-in locks always exits with 0, and gets a summary instead, because PASS would read as "these locks are safe".
+ * of built-in locks always exits with 0, and starts with the decision instead, because PASS would read as "these locks are safe".
  */
 import { withFullStop } from '../../base/command-line.js';
 import { countOf, inWords } from '../../base/words.js';
@@ -13,8 +13,8 @@ import type { Scorecard } from '../../scorecard/scorecard.js';
 import { graveNotes, untestedText, warningsOf } from '../shared/lock-findings.js';
 import type { Page } from '../shared/page.js';
 import { statusOf, type StatusParts } from '../shared/status.js';
-import { resultOf } from './cells.js';
-import { designAnswer, unsafeCount } from './first-sentence.js';
+import { resultOf, unsafeCount } from './cells.js';
+import { decisionTexts, limitsOf, ownLoadText } from './decision.js';
 import { carryText, impossibleTexts } from './load.js';
 import { hasBug, problemsOf } from './own-lock.js';
 import { isUnavailable } from './vocabulary.js';
@@ -53,18 +53,6 @@ function faultRemarks(row: ScorecardRow): readonly string[] {
   return [`Unsafe under ${countOf(unsafe, 'fault')}${unavailable === 0 ? '' : `, unavailable under ${unavailable}`}`];
 }
 
-function comparisonTexts(own: ScorecardRow, card: Scorecard): readonly string[] {
-  const problems = problemsOf(own, card);
-  const intros = {
-    better: 'Worse than the built-in lock',
-    same: 'Not specific to your lock, because a built-in lock has the same result',
-  };
-  return Object.entries(intros).flatMap(([kind, intro]) => {
-    const titles = problems.filter(({ reference }) => reference === kind).map(({ cell }) => titleOf(own, cell));
-    return titles.length === 0 ? [] : `${intro}: ${titles.join('; ')}.`;
-  });
-}
-
 function untestedReasons({ lockTest }: ScorecardRow): readonly string[] {
   if (lockTest?.usedServers?.length === 0) return ['Reason: the lock never connected to the test servers.'];
   return lockTest?.untested.length ? [`The simulation was ${untestedText(lockTest.untested)}.`] : [];
@@ -74,10 +62,16 @@ function ownOpening(own: ScorecardRow, card: Scorecard, exitCode: number): Openi
   const parts = { exitCode, subject: own.strategy, counts: findingCounts([own]) };
   if (own.breaksWithoutFault !== undefined)
     return opening({ ...parts, isConclusive: false, result: 'unsafe even without a fault' }, []);
-  if (exitCode === exitCodes.violation) {
-    const worse = cellsWorseThanSingle(own, card.rows).map((cell) => titleOf(own, cell));
-    const remarks = [`Unsafe under: ${worse.join('; ')}`];
+  const lessSafe = cellsWorseThanSingle(own, card.rows).map((cell) => titleOf(own, cell));
+  if (exitCode === exitCodes.violation && lessSafe.length > 0) {
+    const remarks = [`Unsafe under: ${lessSafe.join('; ')}`];
     return opening({ ...parts, result: 'less safe than single, the simplest Redis lock', remarks }, []);
+  }
+  const underLoad = isUntested(own) ? null : ownLoadText(own, card);
+  if (underLoad !== null) {
+    const hasWarning = choose(card.rows).kept === undefined;
+    const remarks = hasWarning && exitCode === exitCodes.ok ? ['Its warnings below speak against it'] : [];
+    return opening({ exitCode, subject: underLoad, hasWarning, remarks }, [], true);
   }
   if (exitCode !== exitCodes.ok || isUntested(own))
     return opening({ ...parts, isConclusive: false, result: 'testing is incomplete' }, untestedReasons(own));
@@ -90,18 +84,13 @@ function ownOpening(own: ScorecardRow, card: Scorecard, exitCode: number): Openi
   };
   const [skipped, inconclusive] = ['not tested', 'not decided'].map(countOfOutcome);
   const tested = { ...parts, skipped, inconclusive, remarks };
-  const comparison = comparisonTexts(own, card);
-  const worse = problemsOf(own, card).filter(({ reference }) => reference === 'better').length;
-  if (worse > 0) {
-    const result = `worse than the built-in lock under ${countOf(worse, 'fault')}, no bugs found`;
-    const answer = ['These results do not change the exit code.', ...comparison];
-    return opening({ ...tested, hasWarning: true, result }, answer, true);
+  const worse = problemsOf(own, card).flatMap(({ reference, cell }) => (reference === 'better' ? titleOf(own, cell) : []));
+  if (worse.length > 0) {
+    const result = `worse than the built-in lock under ${countOf(worse.length, 'fault')}, no bugs found`;
+    const comparison = [`Worse than the built-in lock: ${worse.join('; ')}.`];
+    return opening({ ...tested, hasWarning: true, result }, comparison, true);
   }
-  const caveat =
-    remarks.length > 0
-      ? 'These results do not change the exit code, so PASS does not mean that the lock is safe.'
-      : 'This does not prove that the lock is safe.';
-  return opening({ ...tested, result: 'no bugs found' }, [caveat, ...comparison], remarks.length > 0);
+  return opening({ ...tested, result: 'no bugs found' }, ['PASS does not mean that the lock is safe.'], remarks.length > 0);
 }
 
 function loadOpening({ rows, load }: Scorecard & Required<Pick<Scorecard, 'load'>>, exitCode: number): Opening {
@@ -134,17 +123,22 @@ export function openingOf(card: Scorecard, exitCode: number, shown: readonly Sco
   }
   if (rows.some(hasBug)) return bugOpening(rows.filter(hasBug));
   const first = rows.at(0);
-  const hasFirstFailed = exitCode === exitCodes.violation || exitCode === exitCodes.invalid;
-  if (first !== undefined && exitCode !== exitCodes.threshold && (first.lockTest !== undefined || hasFirstFailed)) {
+  const [decision, limits] = [decisionTexts(card), limitsOf(card)];
+  const withDecision = ({ verdict, answer }: Opening): Opening => ({ verdict, answer: [...answer, ...decision] });
+  const hasFirstFailed = exitCode === exitCodes.violation || (exitCode === exitCodes.invalid && limits === null);
+  const hasLoadFailed = load !== undefined && exitCode === exitCodes.threshold;
+  if (first !== undefined && !hasLoadFailed && (first.lockTest !== undefined || hasFirstFailed)) {
     const own = ownOpening(first, card, exitCode);
-    if (load === undefined) return own;
-    return { ...own, answer: [...own.answer, withFullStop(carryText(load, choose(rows).simplest, rows))] };
+    const sustained = load === undefined ? [] : [withFullStop(carryText(load, choose(rows).simplest, rows))];
+    return withDecision({ ...own, answer: [...own.answer, ...sustained] });
   }
-  if (load !== undefined) return loadOpening({ ...card, load }, exitCode);
+  if (hasLoadFailed) return loadOpening({ ...card, load }, exitCode);
+  if (load !== undefined) return withDecision(loadOpening({ ...card, load }, exitCode));
   if (rows.every(({ freeLockUs }) => freeLockUs === null))
     return opening({ exitCode, isConclusive: false, subject: 'No lock could be measured' }, []);
+  if (limits !== null) return opening({ exitCode, subject: decision[0] }, decision.slice(1), true);
   if (shown.length === 0)
     return { verdict: { kind: 'plain', outcome: 'undecided' }, answer: ['Every lock is unsafe even without a fault.'] };
-  const outcome = shown.some((row) => unsafeCount(row) > 0) ? 'undecided' : 'passed';
-  return { verdict: { kind: 'plain', outcome }, answer: designAnswer(shown) };
+  const isClean = shown.every((row) => unsafeCount(row) === 0 && !row.cells.every(isOpen));
+  return { verdict: { kind: 'plain', outcome: isClean ? 'passed' : 'undecided' }, answer: decision };
 }

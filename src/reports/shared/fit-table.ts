@@ -20,7 +20,7 @@ export function withoutDetails(table: Table): Table {
   };
 }
 
-/** Continues the text of a wrapped column in further rows. The labels of such a table are counts, and align right. */
+/** Continues the text of a wrapped column in further rows. Labels that are counts align right. */
 export function withWrappedColumn(table: Table, width: number): Table {
   const wrapped = table.columns.find(({ isWrapped }) => isWrapped);
   if (wrapped === undefined) return table;
@@ -37,7 +37,7 @@ export function withWrappedColumn(table: Table, width: number): Table {
   return {
     ...table,
     rows: table.rows.flatMap((row, at) =>
-      lines[at].map((_, line) => ({ ...row, label: (line === 0 ? row.label : '').padStart(labelWidth) })),
+      lines[at].map((_, line) => ({ ...row, label: (line === 0 ? row.label : '').padStart(/^\p{L}|^\./u.test(row.label) ? 0 : labelWidth) })),
     ),
     columns: table.columns.map((column) => ({
       ...column,

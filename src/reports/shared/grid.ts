@@ -23,7 +23,7 @@ export interface Grid {
 }
 
 export function layOut(
-  { label: title, rows, columns, hasValueLabels = false }: Pick<Table, 'label' | 'rows' | 'columns' | 'hasValueLabels'>,
+  { label: title, rows, columns, hasValueLabels = false, isWide = false }: Pick<Table, 'label' | 'rows' | 'columns' | 'hasValueLabels' | 'isWide'>,
   width: number,
   paint: Paint,
 ): Grid {
@@ -32,12 +32,14 @@ export function layOut(
   const shown = fitting(columns, width - Math.max(title.length, Math.min(labelWidthLimit, Math.max(0, ...labels))));
   const leftOut = columns.filter((column) => !shown.includes(column));
   const repeated = shown.filter(({ isLabel }) => isLabel);
+  // Long labels get lines of their own, unless each cell needs its label beside it.
+  const room = isWide ? width - Math.max(0, ...labels) : width;
   const fits = (at: number): boolean =>
-    at > repeated.length && !isSameGroup(shown, at) && totalWidth(shown.slice(0, at)) <= width;
-  const breakAt = totalWidth(shown) <= width ? -1 : shown.findLastIndex((_, at) => fits(at));
+    at > repeated.length && !isSameGroup(shown, at) && totalWidth(shown.slice(0, at)) <= room;
+  const breakAt = totalWidth(shown) <= room ? -1 : shown.findLastIndex((_, at) => fits(at));
   if (breakAt > 0) {
     const [left, right] = [shown.slice(0, breakAt), [...repeated, ...shown.slice(breakAt)]].map(
-      (part) => layOut({ label: title, rows, columns: part, hasValueLabels }, width, paint).lines,
+      (part) => layOut({ label: title, rows, columns: part, hasValueLabels, isWide }, width, paint).lines,
     );
     return { lines: [...left, '', ...right], leftOut };
   }

@@ -67,6 +67,8 @@ export interface Page {
   readonly thresholdBars?: Bars;
   /** For each lock with unfinished requests, the percentile up to which its waits are exact. 0 if none is. */
   readonly exactWaitsUpTo?: ReadonlyMap<string, number>;
+  /** The curve of the waits that a replayed log has recorded. */
+  readonly recordedWaitsMs?: readonly number[] | undefined;
   /** Number of locks that each client got. Missing if the command does not count this. */
   readonly shares?: readonly ClientShares[];
   /** Timelines of runs without faults or outages. Only the HTML report shows them. */
@@ -220,6 +222,8 @@ interface Row {
   /** True if the short report omits this row. Default: false */
   readonly isDetail?: boolean;
   readonly remark?: string;
+  /** The folder of the run that this row shows. The HTML report links to its report. */
+  readonly link?: string | null;
   /** Explains the label in a few words. Only the HTML report shows it. */
   readonly about?: string;
 }
@@ -368,6 +372,8 @@ export interface ReportStyle {
   readonly brief?: boolean;
   /** Reads a file for a code frame. Only the terminal of a new run gets it, so no shared report has source code. */
   readonly readSource?: (file: string) => string | null;
+  /** Returns the address of the HTML report in a run's folder, as seen from this report. Null if there is none. */
+  readonly linkTo?: (folder: string) => string | null;
 }
 
 /** An output format for reports, such as CSV or HTML. Each file directly in `src/reports/` exports one. */

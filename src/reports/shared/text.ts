@@ -42,3 +42,6 @@ export function chunks(word: string, size: number): string[] {
 }
 
 export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** Names a number of thresholds, as in "meets both limits". */
+export const limitsText = (count: number): string => ['your limit', 'both limits'][count - 1] ?? `all ${count} limits`;

@@ -1,7 +1,7 @@
 /** Writes the sentences of a report that say how many requests per second a lock can handle. */
 import { inWords } from '../../base/words.js';
 import { exitCodes, type RunResult } from '../../contract/index.js';
-import { formatCount, formatNumber } from '../../base/units.js';
+import { formatCount, formatNumber, formatPercent } from '../../base/units.js';
 import { assess } from '../../measure/metrics/assessment.js';
 import { overloadOfRun, startedOnTime } from '../../measure/metrics/run-validity.js';
 import { isAboutRate, rateRangeOf, type RatedRun } from '../../measure/sweeps/rate-search.js';
@@ -44,7 +44,22 @@ export function searchAnswer(sweep: Sweep): readonly string[] {
   });
 }
 
-const missedText = (missed: RatedRun): string => `At ${reasonOf(missed)}${clientLimitText(missed.run)}.`;
+const missedText = (missed: RatedRun): string => `At ${reasonOf(missed)}${clientLimitText(missed.run)}.${nearestLimitText(missed.run)}`;
+
+/** Names the part that was busiest. That is a measurement, and need not be the cause. */
+export function nearestLimitText(run: RunResult): string {
+  const loads = {
+    'the hottest key': (run.throughputHz ?? 0) / keyLimitOf(run),
+    "a server's CPU": run.serverLoad?.cpuRatio ?? 0,
+    'the load generator': run.resources.eventLoopUtilisation ?? 0,
+  };
+  const [first, ...others] = Object.entries(loads)
+    .filter(([, share]) => share > 0)
+    .toSorted(([, a], [, b]) => b - a)
+    .map(([name, share]) => `${name} (${formatPercent(Math.min(1, share), 2)} busy)`);
+  if (first === undefined) return '';
+  return ` Nearest to its limit was ${first}${others.length === 0 ? '' : `, before ${inWords(others)}`}.`;
+}
 
 /** Returns text such as `1,700/s, response.p99 was 12.4ms`. */
 function reasonOf({ run }: RatedRun): string {

@@ -237,3 +237,12 @@ it('shows the recording of a replay below the settings, and in the table of any 
   expect(text).toMatch(/recorded +0.500 % +25.0ms +261ms\n/);
   expect(text).toMatch(/recorded +25.0ms +2.00ms +40.0ms +261ms +2.00s +0.500 %\n/);
 });
+
+it('links each setting to its own report, and gives it only one result', async () => {
+  const { sweep } = await tune(['500', '990']);
+  const runs = sweep.runs.map((one, at) => ({ ...one, result: { ...one.result!, folder: `run-${at}` } }));
+  const page = sweepPage({ ...sweep, runs });
+  const text = html.render(page, { colour: false, columns: 100, linkTo: (folder) => `./${folder}/report.html` });
+  expect(text.match(/<a href="[^"]*">\w+/g)).toEqual(['<a href="./run-0/report.html">500', '<a href="./run-1/report.html">990']);
+  expect(page.blocks.filter((block) => block.kind === 'table' && block.columns[0].title === 'result')).toHaveLength(1);
+});

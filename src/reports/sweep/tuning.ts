@@ -6,8 +6,6 @@ import { exitCodes, type RunResult } from '../../contract/index.js';
 import { hasFailed } from '../../measure/metrics/assessment.js';
 import { failedShareOfKey } from '../../measure/metrics/failed.js';
 import { assessAlone } from '../../measure/metrics/status.js';
-import { measurementWarnings } from '../../measure/metrics/warnings/of-measurement.js';
-import { sentenceOf } from '../../measure/metrics/warnings/sentences.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { assessSettings, isSimulated, rankedSettings } from '../../measure/sweeps/tuning.js';
 import type { AssessedSetting, SettingOutcome } from '../../measure/sweeps/tuning.js';
@@ -58,7 +56,7 @@ function remarkOf({ run, outcome }: AssessedSetting): string {
   return outcome === 'warns' ? (briefTroubleOf(assessAlone(run, false)) ?? '') : '';
 }
 
-function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: string | undefined): Table {
+function tableOf({ options, runs }: Sweep, all: readonly AssessedSetting[], heading: string | undefined): Table {
   const [first, ...others] = options.map(({ name }) => name);
   const limited = all.flatMap(({ run }) => run.thresholds.map(({ metric }) => metric));
   const metrics = [...new Set(['failed', 'wait.mean', 'wait.p99', ...limited])];
@@ -84,7 +82,7 @@ function tableOf({ options }: Sweep, all: readonly AssessedSetting[], heading: s
     label: optionHeading(first),
     hasValueLabels: true,
     isFinding: true,
-    rows: all.map(({ settings }) => ({ label: settings[first] })),
+    rows: all.map(({ settings }) => ({ label: settings[first], link: runs.find((one) => one.settings === settings)?.result?.folder ?? null })),
     columns,
     remarks: [],
   };
@@ -155,17 +153,11 @@ function closeTexts(all: readonly AssessedSetting[]): readonly string[] {
   return more === 0 ? named : [...named, `${countOf(more, 'more setting')} too close to tell.`];
 }
 
-/** On a busy machine, the table can show the machine instead of the settings, so this warning is no detail. */
-function busyTexts(all: readonly AssessedSetting[]): readonly string[] {
-  const warnings = all.flatMap(({ run }) => measurementWarnings(run)).filter(({ code }) => code === 'cpu-contention');
-  return warnings.length === 0 ? [] : [`Warning: ${sentenceOf(warnings)}.`];
-}
-
-/** Keeps a finding about safety on the first screen, and makes every other block of a sweep a detail. */
+/** Keeps violations and warnings visible. Drops the other results of each setting, which know no close calls. */
 function asDetails(block: Block): readonly Block[] {
-  if (block.kind === 'diagnostic' || block.kind === 'lines') return [];
-  const isUnsafe = block.kind === 'findings' && block.findings.some(({ level }) => level === 'violation');
-  return [{ ...block, isDetail: !isUnsafe, ...(block.kind === 'table' && { isFinding: false, isLeading: false }) }];
+  if (block.kind === 'diagnostic' || block.kind === 'lines' || (block.kind === 'table' && block.isFinding)) return [];
+  if (block.kind === 'findings') return [block];
+  return [{ ...block, isDetail: true, ...(block.kind === 'table' && { isLeading: false }) }];
 }
 
 /** @param usual The report that any other sweep would get. It becomes the details. */
@@ -180,14 +172,17 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
   // Several settings usually have the same bug, so only the first one shows it.
   const firstBuggy = simulated.find((run) => bugsOf(run).length > 0);
   const shown = simulated.filter((run) => run === firstBuggy || bugsOf(run).length === 0);
-  const diagnostics = withDiagnostics(shown, []).map((block) =>
-    block.kind === 'lines' ? { ...block, isDetail: true } : block,
-  );
+  const found = withDiagnostics(shown, []);
+  // All settings usually have the same warnings too.
+  const isRepeated = (block: Block, at: number): boolean =>
+    block.kind === 'diagnostic' && found.findIndex((one) => one.kind === 'diagnostic' && one.summary === block.summary) < at;
+  const diagnostics = found
+    .filter((block, at) => !isRepeated(block, at))
+    .map((block) => (block.kind === 'lines' ? { ...block, isDetail: true } : block));
   const missing = sweep.runs.filter(({ result }) => result === null).length;
   const conclusions = [
     ...answerOf(all),
     ...closeTexts(all),
-    ...busyTexts(all),
     ...(missing === 0 ? [] : [`Not measured: ${countOf(missing, 'setting')}.`]),
   ];
   // A FAIL directly before the recommendation would seem to be about that setting.

@@ -1,0 +1,131 @@
+/** The first table of every scorecard. A row describes one design on one set of servers. */
+import { formatCount, formatFigure, formatSettingMs, noFigure } from '../../base/units.js';
+import { countOf, inWords } from '../../base/words.js';
+import type { MetricUnit } from '../../contract/index.js';
+import { holdOption } from '../../rules/hold.js';
+import { replayName } from '../../rules/replay-text.js';
+import type { BenchmarkLoad } from '../../scorecard/benchmark.js';
+import { isOpen, type ScorecardCell } from '../../scorecard/cell.js';
+import { untestedOf } from '../../scorecard/choice.js';
+import { deathCellOf, eventOf, events } from '../../scorecard/events.js';
+import { generatedRetryMs } from '../../scorecard/load.js';
+import { serversOf, type ScorecardRow } from '../../scorecard/row.js';
+import type { Scorecard } from '../../scorecard/scorecard.js';
+import { recordedValues } from '../benchmark/recording.js';
+import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
+import { resultOf } from './cells.js';
+import { loadText } from './load.js';
+import { cellOf, type Term } from './vocabulary.js';
+
+const overlapTerms: readonly Term[] = ['TWO HOLDERS', 'UNSAFE UNLESS ABORTED', 'NOT ABORTED', 'ABORTED LATE'];
+
+/** Returns whether a test has given a replica to a user's lock on one server, which is another setup. */
+const hadReplica = (row: ScorecardRow, { fault }: ScorecardCell): boolean =>
+  serversOf(row) === 1 && row.lockTest !== undefined && /^(failover|promote-)/.test(fault);
+
+export function deathCell(row: ScorecardRow): Cell {
+  const cell = deathCellOf(row);
+  if (serversOf(row) === 1) return { text: 'stays down', level: 'warning' };
+  if (cell === undefined) return cellOf({ term: 'not tested' });
+  const result = resultOf(row, cell);
+  if (result.term === 'ok') return { text: 'keeps working', isGood: true };
+  return result.term === 'blocked' && cell.event ? { text: 'stays down', level: 'warning' } : cellOf(result);
+}
+
+/** Names the faults of the table of designs, which all locks get, and counts the others. */
+function overlapCell(row: ScorecardRow): Cell {
+  const cells = row.cells.filter((cell) => overlapTerms.includes(resultOf(row, cell).term) && !hadReplica(row, cell));
+  const named = events.flatMap(({ brief, cellOf: cellIn }) => (brief && cells.includes(cellIn(row)!) ? brief : []));
+  const others = cells.filter((cell) => eventOf(row, cell)?.brief === undefined).length;
+  // A plain fault makes its special case redundant.
+  const names = [...new Set(named)].filter((name) => !name.endsWith('*') || !named.includes(name.slice(0, -1)));
+  if (others > 0) names.push(`${others} ${names.length > 0 ? 'more' : others > 1 ? 'faults below' : 'fault below'}`);
+  if (names.length > 0) return { text: names.join(', ') };
+  if (row.cells.every(isOpen)) return { text: 'not tested' };
+  const untested = untestedOf(row).length;
+  return { text: untested === 0 ? 'none seen' : `none seen, ${untested} untested` };
+}
+
+function metricCell(metric: string, unit: MetricUnit, { benchmark, underLoad }: ScorecardRow): Cell {
+  const figures = benchmark?.figures;
+  const limits = figures?.thresholds.filter((one) => one.metric === metric) ?? [];
+  const limit = limits.find(({ ok }) => !ok) ?? limits.at(0);
+  const plain = { 'wait.p99': figures?.p99Us ?? underLoad?.waitUs.p99, failed: (figures ?? underLoad)?.failedShare };
+  const isBound = limit?.lowerPercentile !== undefined || (metric === 'wait.p99' && figures?.isLowerBound === true);
+  const sign = limit?.isUpperBound ? '≤' : isBound ? '≥' : '';
+  const value = limit?.observed ?? plain[metric as keyof typeof plain] ?? null;
+  const cell = numberCell(value, (one) => (one === null ? noFigure : sign + formatFigure(one, unit)));
+  const isDoubtful = benchmark?.outcome === 'inconclusive' || (limit && (limit.isUnconfirmed || limit.observed === null));
+  if (isDoubtful) return { ...cell, text: `? ${cell.text}`, level: 'warning' };
+  if (limit === undefined) return cell;
+  return limit.ok ? { ...cell, text: `✓ ${cell.text}`, isGood: true } : { ...cell, text: `✗ ${cell.text}`, level: 'violation' };
+}
+
+function benchmarkText(benchmark: BenchmarkLoad): string {
+  const { replay, rateHz, load, durationMs, keys, latencyMs, thresholds } = benchmark;
+  const rate = `${formatCount(rateHz)} requests/s`;
+  const described = [load === 'rate' ? rate : `${rate} (${load})`, `hold ${holdOption(benchmark)}`, countOf(keys, 'key')];
+  const parts = replay ? [replayName(replay), rate] : [...described, `for ${formatSettingMs(durationMs)}`];
+  if (latencyMs.length > 0) parts.push(`round trip ${latencyMs.map(formatSettingMs).join()}`);
+  const limits = thresholds.length === 0 ? '' : ` Limits: ${thresholds.map(({ text }) => text).join(', ')}.`;
+  return `Load: ${parts.join(', ')}.${limits}`;
+}
+
+/** Says what each row has measured, and who decides when a request gives up. */
+function waiterText(rows: readonly ScorecardRow[], { waitMs }: BenchmarkLoad): string {
+  const limit = `give up after ${formatSettingMs(waitMs)}`;
+  const texts = {
+    own: 'its own retries and wait limit',
+    generated: `the generated lock, whose requests ${limit}`,
+    lockbench: `retries about every ${formatSettingMs(generatedRetryMs)}, and requests ${limit}`,
+  };
+  const sentences = Object.entries(texts).flatMap(([waiter, text]) => {
+    const names = rows.filter(({ benchmark }) => benchmark?.figures?.waiter === waiter).map(({ strategy }) => strategy);
+    return names.length === 0 ? [] : `${inWords(names)}: ${text}.`;
+  });
+  return sentences.join(' ');
+}
+
+function remarksOf(rows: readonly ScorecardRow[], { benchmark, load }: Scorecard, columns: readonly Column[]): string[] {
+  const shows = (pattern: RegExp): boolean => columns.some(({ cells }) => cells.some(({ text }) => pattern.test(text)));
+  const remarks = benchmark ? [benchmarkText(benchmark), waiterText(rows, benchmark)] : [];
+  const isSimulated = rows.some(({ underLoad }) => underLoad?.time === 'virtual');
+  if (load) remarks.push(`Load: ${loadText(load)}${isSimulated ? ', on the simulated clock where possible' : ''}.`);
+  const withReplica = rows.flatMap((row) => {
+    const cell = deathCellOf(row);
+    if (cell === undefined || isOpen(cell) || !hadReplica(row, cell)) return [];
+    return `With a replica, ${row.strategy} was tested too: ${cellOf(resultOf(row, cell)).text}.`;
+  });
+  const notes = [
+    ...(shows(/[pt]\*/) ? ['* only if a bare majority of the servers had the key.'] : []),
+    ...withReplica,
+    ...(shows(/^down /) || withReplica.length > 0 ? ['Downtimes depend on our short timers, so expect longer ones.'] : []),
+  ];
+  return [...remarks, notes.join(' ')].filter((text) => text !== '');
+}
+
+export function decisionTable(rows: readonly ScorecardRow[], card: Scorecard): Table {
+  const { benchmark, load } = card;
+  const recorded = benchmark?.replay && recordedValues(benchmark.replay);
+  const columnOf = (title: string, of: (row: ScorecardRow) => Cell, ofRecording: Cell = { text: '' }): Column => ({
+    title,
+    cells: [...rows.map(of), ...(recorded ? [ofRecording] : [])],
+  });
+  const limited = benchmark?.thresholds.map(({ metric, unit }) => [metric, unit] as const) ?? [];
+  const metrics = (benchmark ?? load) ? new Map<string, MetricUnit>([['wait.p99', 'us'], ['failed', 'ratio'], ...limited]) : [];
+  const columns: Column[] = [
+    columnOf('servers', (row) => numberCell(serversOf(row), formatCount)),
+    ...[...metrics].map(([metric, unit]) =>
+      columnOf(
+        metric.replace('.', ' '),
+        (row) => metricCell(metric, unit, row),
+        numberCell(recorded?.get(metric) ?? null, (value) => formatFigure(value, unit)),
+      ),
+    ),
+    { ...columnOf('a server dies', deathCell), isLeftAligned: true },
+    { ...columnOf('two holders after', overlapCell), isLeftAligned: true, isWrapped: true },
+  ];
+  const labels = [...rows.map(({ strategy }) => strategy), ...(recorded ? ['recorded'] : [])];
+  const remarks = remarksOf(rows, card, columns);
+  return { kind: 'table', label: 'lock', isLeading: true, rows: labels.map((label) => ({ label })), columns, remarks };
+}
