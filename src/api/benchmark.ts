@@ -20,10 +20,15 @@ export interface BenchmarkOptions extends MeasureOptions {
   readonly allowStartupWrites?: boolean;
 }
 
+/** Runs the user's code with backups of their files, and with a file of variables that no later call inherits. */
+async function withFile<T>(dotenv: string | undefined, work: () => Promise<T>): Promise<T> {
+  useDotenv(dotenv);
+  return withBackups(work).finally(() => useDotenv(undefined));
+}
+
 /** Loads the built-in locks and other plug-ins, and the files that the options name. */
 export function openCatalogue({ allowPrograms, ...options }: RawOptions = {}): Promise<Catalogue> {
-  useDotenv(options['dotenv']?.toString());
-  return withPermission({ allowPrograms }, () => withBackups(() => loadCatalogue(options)));
+  return withPermission({ allowPrograms }, () => withFile(options['dotenv']?.toString(), () => loadCatalogue(options)));
 }
 
 /**
@@ -42,6 +47,5 @@ export function resolvePlan(options: RawOptions, catalogue: Catalogue, seed: num
 
 /** Runs a plan, and stores and returns its result. */
 export function runBenchmark(plan: Plan, options: BenchmarkOptions): Promise<Result> {
-  useDotenv(dotenvOf(plan));
-  return withPermission(options, () => withBackups(() => measure(plan, options))).finally(forgetBlocked);
+  return withPermission(options, () => withFile(dotenvOf(plan), () => measure(plan, options))).finally(forgetBlocked);
 }

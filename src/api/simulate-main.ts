@@ -14,11 +14,13 @@ import { parsedOption } from '../cli/args.js';
 import { planSimulation, runSimulation, simulateCommand } from '../cli/simulate-options.js';
 import type { SimulateAnswer, SimulateOptions, SimulateRequest } from './simulate.js';
 import { printable } from '../base/terminal-text.js';
+import { useDotenv } from '../user-code/dotenv.js';
 import { setPermission } from '../user-code/permission.js';
 import { blockedTexts } from '../user-code/warnings.js';
 
 const known: Readonly<Record<keyof SimulateOptions, true>> = {
   env: true,
+  dotenv: true,
   backend: true,
   sql: true,
   realTime: true,
@@ -52,6 +54,7 @@ const onNote = (text: string): void => void process.stderr.write(`lockbench: ${p
 
 answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
   refuseUnknown(options);
+  useDotenv(options.dotenv);
   setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
   const given = { ...options, 'real-time': options.realTime, 'allow-other-servers': options.allowOtherServers };
   const allowsPrograms = parsedOption({ 'allow-programs': options.allowPrograms }, 'allow-programs') === true;

@@ -16,6 +16,8 @@ export interface SimulateOptions {
   readonly backend?: string;
   /** Path of a file with the SQL statements that create the tables of the lock. Default: none */
   readonly sql?: string;
+  /** A file with environment variables for your code, such as `.env`. Default: none */
+  readonly dotenv?: string;
   /**
    * If true, tests the lock with real processes and the wall clock instead of a simulated clock. Takes up to a minute.
    * Custom locks for servers other than Redis always use this mode. Default: false

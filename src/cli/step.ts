@@ -64,7 +64,8 @@ async function prepareAndRun(
     await noteVariables(step, progress);
     return await step.run(progress, interruption);
   }
-  for (const text of [...dotenvNotes(), ...(step.warnings ?? [])]) progress.note(text);
+  await noteVariables(step, progress);
+  for (const text of step.warnings ?? []) progress.note(text);
   await print(`${JSON.stringify(step.plan, null, 2)}\n`);
   return exitCodes.ok;
 }
@@ -75,9 +76,8 @@ export function chooseLoading(args: RawOptions, onPhase: (text: string) => void)
 
 /** Names the variables of `--dotenv` or `.env` that the user's locks do not get. The report repeats them. */
 export async function noteVariables({ locks }: PreparedCommand, progress: Progress): Promise<void> {
-  if (locks.every(({ file }) => file === null)) return;
-  const { unsetVariableNotes } = await import('../verify/own-lock/unset-variables.js');
-  (await unsetVariableNotes(locks)).forEach(addDotenvNote);
+  if (locks.some(({ file }) => file !== null))
+    (await (await import('../verify/own-lock/unset-variables.js')).unsetVariableNotes(locks)).forEach(addDotenvNote);
   for (const text of dotenvNotes()) progress.note(text);
 }
 

@@ -5,6 +5,7 @@ import { hideSecrets } from '../base/passwords.js';
 import { makeTempFolder, removeTempFolders } from '../cli/testing.js';
 import { codeHash } from './code-hash.js';
 import { dotenvNotes, useDotenv, withDotenv } from './dotenv.js';
+import { serverVariables } from './server-variables.js';
 
 afterAll(removeTempFolders);
 afterEach(() => useDotenv(undefined));
@@ -32,6 +33,17 @@ it('ignores and names what configures lockbench or starts programs, until anothe
   expect(dotenvNotes()).toEqual([expect.stringContaining('NODE_OPTIONS')]);
   useDotenv(undefined);
   expect([withDotenv({}), dotenvNotes()]).toEqual([{}, []]);
+});
+
+it('names a value that refers to another variable', () => {
+  useDotenv(fileOf('BASE=5\nTTL_MS=${BASE}'));
+  expect(dotenvNotes()).toEqual(['--dotenv does not expand the ${...} in TTL_MS']);
+});
+
+it('keeps TLS of the file from a temporary PostgreSQL', () => {
+  useDotenv(fileOf('PGSSLMODE=require'));
+  const variables = serverVariables(['DATABASE_URL'], { kind: 'single' }, { urls: ['postgres://127.0.0.1:1/a'] });
+  expect(variables['PGSSLMODE']).toBe('disable');
 });
 
 it('masks the secrets of the file in this process too', () => {

@@ -1,5 +1,6 @@
 /** Gives the addresses of the servers to a user's lock in environment variables such as `REDIS_URL`. */
 import type { LockServers, Topology } from '../contract/index.js';
+import { withDotenv } from './dotenv.js';
 
 /** Standard environment variables of PostgreSQL clients. If the user asks for one, lockbench sets all five. */
 const postgresVariables = ['PGHOST', 'PGPORT', 'PGUSER', 'PGPASSWORD', 'PGDATABASE'];
@@ -90,8 +91,8 @@ function addressVariables(
   const partFor = (name: string): Part =>
     (isPostgres ? postgresParts : placeParts).find(([ending]) => ending.test(name))?.[1] ?? whole;
   const hasAll = isPostgres && given.some((name) => postgresVariables.includes(name));
-  // A client inherits PGSSLMODE from the shell, and would ask even a temporary server for TLS.
-  const hasSslMode = hasAll || (isPostgres && process.env['PGSSLMODE'] !== undefined);
+  // A client inherits PGSSLMODE from the shell or `--dotenv`, and would ask even a temporary server for TLS.
+  const hasSslMode = hasAll || (isPostgres && withDotenv()['PGSSLMODE'] !== undefined);
   const names = [...new Set([...given, ...(hasAll ? postgresVariables : []), ...(hasSslMode ? ['PGSSLMODE'] : [])])];
   const settingFor = (name: string): Part | undefined => redisSettings.find(([ending]) => ending.test(name))?.[1];
   // A name such as LOCK_DB gets the address if no other variable does.

@@ -20,7 +20,7 @@ type Headed = Pick<Column, 'header'>;
 
 /** Matches the headers that tools give to the size of a group, such as `count(*)`, `doc_count` or `num_requests`. */
 const counts =
-  /^((docs?|rows?|records?|requests?|events?|locks?) )?(count|cnt)$|^((count|number) of |num |n |total )?(records|rows|requests|events|hits|calls|locks|acquires|acquisitions|occurrences)( total)?$/;
+  /^((docs?|rows?|records?|requests?|events?|locks?) )?(count|cnt)$|^count\b|^n$|^(number of |num |n |total )?(requests|events|hits|calls|locks|acquires|acquisitions|occurrences)( total)?$/;
 
 const allWords = ({ header }: Headed): readonly string[] =>
   header

@@ -14,6 +14,9 @@ it.each([
   ['job 1 started', 'job 2 finished'],
   ['incoming request', 'request completed'],
   ['begin', 'end'],
+  ['lock acquired (timeout 5000ms)', 'lock released'],
+  ['acquired', 'job done'],
+  ['got lock', 'released'],
 ])('refuses a column with %s and %s, however late the second comes', (first, second) => {
   const cells = ['ok', ...Array.from({ length: 5000 }, () => first), second];
   expect(() => parseTraffic(withColumn('event', cells))).toThrow(/"event" has both "\w+" and "\w+"/);
@@ -27,7 +30,7 @@ it.each([
   expect(() => parseTraffic(text)).toThrow(expect.objectContaining({ hint }));
 });
 
-it.each(['count', 'count(*)', 'doc_count', 'Count of records', 'requests', 'numRequests', 'request_count', 'hits'])(
+it.each(['count', 'count(*)', 'doc_count', 'Count of records', 'requests', 'numRequests', 'request_count', 'hits', 'count(key)', 'n'])(
   'refuses the column %s, unless each row counts one request',
   (header) => {
     expect(() => parseTraffic(`time_ms,key,${header}\n1,a,1\n2,a,3`)).toThrow(/counts requests/);
@@ -40,12 +43,13 @@ it.each([
   ['level', 'info', 'warn'],
   ['outcome', 'ok', 'timeout'],
   ['outcome', 'acquired', 'timeout'],
-  ['msg', 'lock released', 'lock busy', 'could not acquire the lock', 'acquire timed out', 'acquireFailed'],
+  ['msg', 'lock released', 'lock busy', 'could not acquire the lock', 'acquire timed out', 'acquireFailed', 'not acquired'],
   ['msg', 'acquired and released', 'released'],
-  ['route', '/checkout/start', '/orders/complete'],
+  ['route', '/session/start', '/session/end'],
   ['retries', '0', '3'],
   ['retry_count', '0', '3'],
   ['total', '20', '35'],
+  ['rows', '20', '35'],
   ['request_number', '1', '2'],
   ['events', 'concert', 'match'],
 ])('accepts the ordinary column %s with %s and %s', (header, ...cells) => {

@@ -7,7 +7,7 @@ import { lineAt, type Column } from './table.js';
 /** The stages of a request, in order. `ofLocks` says enough, but a host or a route can have a `general` word too. */
 const stages = [
   { ofLocks: /\bacquiring\b/, general: /\b(requested|requesting|waiting|incoming)\b/ },
-  { ofLocks: /\b(acquired?|obtained|locked)\b|^lock$/, general: /\b(start(ed|ing)?|begin|enter(ed)?|granted)\b/ },
+  { ofLocks: /\b(acquired?|obtained|locked|(got|took) (the )?lock)\b|^lock$/, general: /\b(start(ed|ing)?|begin|enter(ed)?|granted)\b/ },
   { ofLocks: /\b(released?|releasing|unlock(ed)?)\b/, general: /\b(end(ed)?|finish(ed)?|completed?|done|exit)\b/ },
 ];
 /** Matches every cell with one of these words, without the cost of splitting it. */
@@ -31,14 +31,16 @@ interface Stage {
 
 function stageOf(cell: string): Stage | undefined {
   const words = wordsIn(cell);
-  if (failure.test(words)) return undefined;
+  // "lock acquired (timeout 5s)" is no failure, and a route such as /session/end is no stage.
+  const hasHappened = /(?<!not (be )?)\b(acquired|released)\b/.test(words);
+  if ((failure.test(words) && !hasHappened) || cell.startsWith('/')) return undefined;
   for (const kind of ['ofLocks', 'general'] as const) {
     const named = stages.filter((stage) => stage[kind].test(words));
     // A cell such as "acquired and released" describes a whole request.
     if (named.length > 1) return undefined;
     if (named.length === 0) continue;
     const [word] = named[0][kind].exec(words)!;
-    const others = words.replace(word, '').replace(/\block\b| /g, '');
+    const others = words.replace(word, '').replace(/\b(lock|job)\b| /g, '');
     return { order: stages.indexOf(named[0]), word, subjects: kind === 'ofLocks' ? [kind, others] : [others] };
   }
   return undefined;

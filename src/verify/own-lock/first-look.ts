@@ -97,8 +97,8 @@ export async function spreadOf(
 
 function lookOnce(request: LookRequest): Promise<FirstLook> {
   const { strategy, listsVariables, offer } = request;
-  const { file, env, envValues, topology, backend } = strategy;
-  const key = JSON.stringify([file, env, envValues, topology, backend, listsVariables, offer, consentWords()]);
+  const { file, env, envValues, dotenv, topology, backend } = strategy;
+  const key = JSON.stringify([file, env, envValues, dotenv, topology, backend, listsVariables, offer, consentWords()]);
   if (!looks.has(key)) looks.set(key, look(request));
   return looks.get(key)!;
 }
