@@ -19,7 +19,7 @@ const exitCodes: Readonly<Record<string, readonly number[]>> = {
   'redlock.md': [0, 0, 5, 0, 4],
   'find-a-bug.md': [5, 5, 0, 0],
   'ci.md': [4, 0, 0],
-  'decide.md': [4],
+  'decide.md': [0],
 };
 
 interface Step {

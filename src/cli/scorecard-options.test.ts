@@ -25,7 +25,10 @@ it('plans a benchmark for a file or a threshold, and simulates any other load', 
   const file = { load, columns: 'requested=at,key=key,duration=held_ms', duration: '2s', wait: '3s' };
   expect(await planOf(file)).toMatchObject({ benchmark: { replay: { requests: 2 }, waitMs: 3000, thresholds: [] } });
   const limited = await planOf({ rate: '50', threshold: 'failed<1%' });
-  expect([limited, 'load' in limited!]).toMatchObject([{ benchmark: { rateHz: 50, thresholds: [{ limit: 0.01 }] } }, false]);
+  expect([limited, 'load' in (limited as object)]).toMatchObject([
+    { benchmark: { rateHz: 50, thresholds: [{ limit: 0.01 }] } },
+    false,
+  ]);
   expect(Object.keys((await planOf({ rate: '50' }))!)).toEqual(['strategies', 'trials', 'full', 'load']);
 });
 
@@ -73,7 +76,11 @@ describe('the lock that is measured', async () => {
 });
 
 it.each([
-  [['./a.mjs', 'single-fair', 'redlock@nodes=3'], ['scorecard', './a.mjs'], ['single-fair', 'redlock@nodes=3']],
+  [
+    ['./a.mjs', 'single-fair', 'redlock@nodes=3'],
+    ['scorecard', './a.mjs'],
+    ['single-fair', 'redlock@nodes=3'],
+  ],
   [['single', 'redlock'], ['scorecard'], ['single', 'redlock']],
 ])('takes the locks %j as arguments', async (words, _, strategy) => {
   expect(await parseArguments(['scorecard', ...words], ['scorecard'])).toMatchObject({ _, strategy });

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve as absolute } from 'node:path';
 import { commandLine } from '../base/command-line.js';
+import { omit } from '../base/omit.js';
 import { shellQuoted } from '../base/shell-text.js';
 import { formatSettingMs } from '../base/units.js';
 import { LockbenchError, type Load, type LockSettings, type Plan } from '../contract/index.js';
@@ -19,23 +20,39 @@ import { givenOptions } from './make-plan.js';
 
 const example = 'Example: scorecard --clients 50 --hold 20ms --rate 300 --keys 20 --latency 1ms';
 const fileExample = "Example: scorecard --load requests.csv --threshold 'wait.p99<250ms'";
-const benchmarkOptions = ['load', 'columns', 'duration', 'wait', 'threshold', 'rate', 'hold', 'think', 'keys', 'key-choice', 'clients', 'latency'];
+const benchmarkOptions = [
+  'load',
+  'columns',
+  'duration',
+  'wait',
+  'threshold',
+  'rate',
+  'hold',
+  'think',
+  'keys',
+  'key-choice',
+  'clients',
+  'latency',
+];
 
 /** Returns the options of the benchmark that recorded traffic or a threshold needs. Null without both. */
-export function benchmarkOptionsOf(given: RawOptions): RawOptions | null {
-  const { load, threshold, rate } = given;
-  const hasFile = /[./\\]/.test(String(load ?? ''));
+export function benchmarkOptionsOf(given: RawOptions, hasFile: boolean): RawOptions | null {
+  const { threshold, rate } = given;
   if (!hasFile && threshold === undefined) return null;
   if (!hasFile && rate === undefined)
-    throw new LockbenchError('BAD_ARGUMENT', 'in a scorecard, --threshold applies to a load. Add --load FILE or --rate', fileExample);
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      'in a scorecard, --threshold applies to a load. Add --load FILE or --rate',
+      fileExample,
+    );
   refuseSeveralRates(rate);
   return Object.fromEntries(Object.entries(given).filter(([name]) => benchmarkOptions.includes(name)));
 }
 
 /** Returns the plan of that benchmark, with a TTL that outlasts its jobs. */
 export function benchmarkPlanOf(options: RawOptions, resolve: (options: RawOptions) => Plan): Plan {
-  const shared = { ...options, retry: shippedRetry };
-  const plan = resolve({ ...shared, ttl: Math.max(defaultTtlMs, ttlFor(resolve({ ...shared, ttl: '24h' }))) + 'ms' });
+  const jobs = resolve({ ...omit(options, 'threshold'), strategy: 'single', ttl: '24h' });
+  const plan = resolve({ ...options, retry: shippedRetry, ttl: `${Math.max(defaultTtlMs, ttlFor(jobs))}ms` });
   const outage = plan.thresholds.find(({ metric }) => metric.startsWith('outage'));
   if (outage === undefined) return plan;
   throw new LockbenchError(
@@ -60,7 +77,11 @@ export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load
   const clients = parsedOption(args, 'clients') ?? runOptions['clients']!.default;
   const needless = ['duration', 'wait', 'columns'].find((name) => args[name] !== undefined);
   if (needless !== undefined)
-    throw new LockbenchError('BAD_ARGUMENT', `in a scorecard, --${needless} needs --load FILE or --threshold`, fileExample);
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `in a scorecard, --${needless} needs --load FILE or --threshold`,
+      fileExample,
+    );
   if (rate === undefined) {
     const given = ['clients', 'hold', 'keys', 'key-choice', 'load', 'think', 'latency'].find(
       (name) => args[name] !== undefined,

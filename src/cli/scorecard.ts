@@ -7,6 +7,7 @@ import { LockbenchError, exitCodes, type Plan, type StrategyPlan } from '../cont
 import { hostKindOf } from '../backends/open-servers.js';
 import { commandLine } from '../base/command-line.js';
 import { wallClock } from '../base/clock.js';
+import { omit } from '../base/omit.js';
 import { missingLibrary } from '../base/packages.js';
 import { freshSeed } from '../base/random.js';
 import { openCatalogue, type Catalogue } from '../plan/catalogue.js';
@@ -59,21 +60,26 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
   const chosen = explained === null ? strategiesOf(file, given) : [lockAndFault(explained)[0]];
   const reports = await chooseReports(args, false);
   const own = ownLockOptions(given);
-  const ofBenchmark = explained === null ? benchmarkOptionsOf(given) : null;
-  const catalogue = await openCatalogue({ ...ofBenchmark, ...(chosen !== null && { ...own, strategy: chosen }) });
+  const ofTraffic = { load: given['load'], columns: given['columns'], hold: given['hold'] };
+  const withTraffic = await openCatalogue({ ...ofTraffic, ...(chosen !== null && { ...own, strategy: chosen }) });
+  // Every plan from a catalogue with a file would replay it.
+  const catalogue = omit(withTraffic, 'trafficFile');
   if (explained !== null) return prepareExplanation(explained, catalogue, args, onPhase);
   const strategies = chosen ?? (isFull ? installedLocks(catalogue) : usual);
   // Check the names of the locks before any server starts. `resolvePlan` throws if a name is wrong.
   const { strategies: locks } = resolvePlan({ ...own, strategy: strategies }, catalogue, 0);
+  const ofBenchmark = benchmarkOptionsOf(given, withTraffic.trafficFile !== undefined);
   const load = ofBenchmark === null ? loadOf(args, (options) => resolvePlan(options, catalogue, 0)) : null;
   const isImpossible = load !== null && shortagesOf(load).length > 0;
   const seed = freshSeed();
-  const resolve = (options: RawOptions): Plan => ({
-    ...resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, catalogue, seed),
+  const resolve = (options: RawOptions, from: Catalogue = catalogue): Plan => ({
+    ...resolvePlan({ ...options, ...(isOwn(options['strategy']) ? own : {}) }, from, seed),
     // Most faults cannot hit a container, and its latency would distort the comparison of the locks.
     servers: 'process',
   });
-  const benchmark = ofBenchmark && benchmarkPlanOf({ ...ofBenchmark, strategy: strategies }, resolve);
+  const benchmark =
+    ofBenchmark &&
+    benchmarkPlanOf({ ...ofBenchmark, strategy: strategies }, (options) => resolve(options, withTraffic));
   const out = textOption(given, 'out');
   const finished = isFull ? join(out, finishedTests) : null;
   const plan = { strategies, trials: Number(given['trials'] ?? 1), full: isFull, ...(load === null ? {} : { load }) };

@@ -158,17 +158,31 @@ async function prepare(
       if (result.partial) note(`completed runs are saved in ${result.folder}. To resume, run the same command again`);
       const shown = withFaultTextsOfRuns(result);
       const page = sweepPage(shown);
-      await saveLinkedReports(page, resultsOf(shown).map((one) => one.result), note);
+      await saveLinkedReports(
+        page,
+        resultsOf(shown).map((one) => one.result),
+        note,
+      );
       return saveAndPublish(reports, page, result.exitCode, note);
     },
   };
 }
 
 /** Writes the report of each run to which a table links. */
-async function saveLinkedReports({ blocks }: Page, results: readonly Result[], note: (text: string) => void): Promise<void> {
-  const linked = blocks.flatMap((block) => (block.kind === 'table' ? block.rows.flatMap(({ link }) => link ?? []) : []));
+async function saveLinkedReports(
+  { blocks }: Page,
+  results: readonly Result[],
+  note: (text: string) => void,
+): Promise<void> {
+  const linked = blocks.flatMap((block) =>
+    block.kind === 'table' ? block.rows.flatMap(({ link }) => link ?? []) : [],
+  );
   for (const folder of new Set(linked)) {
     const result = results.find((one) => one.folder === folder)!;
-    await saveReports(folder, runPage(result, () => readHistograms(folder)), note);
+    await saveReports(
+      folder,
+      runPage(result, () => readHistograms(folder)),
+      note,
+    );
   }
 }

@@ -185,7 +185,8 @@ export async function saveAndPublish(
   const page = withBlockedSoFar(given, chosen, onNote);
   const { folder } = page;
   if (folder === null) return publish(reports, page, exitCode, onNote);
-  if (await saveReports(folder, page, onNote)) return publish(reports, { ...page, htmlFile: htmlFileIn(folder) }, exitCode, onNote);
+  if (await saveReports(folder, page, onNote))
+    return publish(reports, { ...page, htmlFile: htmlFileIn(folder) }, exitCode, onNote);
   if (exitCode !== exitCodes.ok) return publish(reports, page, exitCode, onNote);
   return publish(reports, withUnwrittenReport(page), exitCodes.environment, onNote);
 }

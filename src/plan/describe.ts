@@ -53,7 +53,8 @@ export function describePlan(plan: Plan): string[] {
 function lockLines(plan: Plan): string[] {
   const areAdapters = plan.strategies.every(({ env, retry }) => env !== undefined && retry.onlyIfSingleAttempt);
   const policies = plan.strategies.map(
-    ({ retry }) => formatRetry(retry) + (retry.onlyIfSingleAttempt && !areAdapters ? ' (unless the lock waits by itself)' : ''),
+    ({ retry }) =>
+      formatRetry(retry) + (retry.onlyIfSingleAttempt && !areAdapters ? ' (unless the lock waits by itself)' : ''),
   );
   const retries = [...new Set(policies)].join(', ');
   const holder = plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : '';

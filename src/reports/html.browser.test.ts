@@ -11,7 +11,16 @@ import { latencyNames, type Result, type StoredHistograms } from '../contract/in
 import { encodeHistogram, summariseLatency } from '../measure/record/hdr.js';
 import { emptyHistogram, recordNs } from '../measure/record/histogram.js';
 import { runPage } from './benchmark/page.js';
-import { fault, latency, recordedReplay, replicated, result, resultWithFaults, run, series } from './benchmark/testing.js';
+import {
+  fault,
+  latency,
+  recordedReplay,
+  replicated,
+  result,
+  resultWithFaults,
+  run,
+  series,
+} from './benchmark/testing.js';
 import html from './html.js';
 import { findChromium, openBrowser } from './html/browser.testing.js';
 import { cell as faultCell, pageOf as scorecardOf, row as scorecardRow } from './scorecard/cards.testing.js';
@@ -258,12 +267,20 @@ describe('the HTML report in a browser', () => {
     const table = tab.locator('table.sortable').first();
     await table.getByRole('button', { name: '--ttl' }).click();
     expect(await table.locator('th[scope=row]').allInnerTexts()).toEqual(['500ms', '2s', '5s', '10s']);
-    const hidden = '[...document.querySelectorAll(".card")].filter((one) => one.scrollHeight > one.clientHeight).length';
+    const hidden =
+      '[...document.querySelectorAll(".card")].filter((one) => one.scrollHeight > one.clientHeight).length';
     expect(await (await open(sweep)).evaluate(hidden)).toBe(0);
   });
 
   it('prints each value before its limit, and keeps the line off the names on a phone', async () => {
-    const limit = { text: 'wait.p99<250ms', metric: 'wait.p99', operator: '<', limit: 250_000, unit: 'us', why: '' } as const;
+    const limit = {
+      text: 'wait.p99<250ms',
+      metric: 'wait.p99',
+      operator: '<',
+      limit: 250_000,
+      unit: 'us',
+      why: '',
+    } as const;
     const runs = [93_000, 5_000_000].map((observed, at) =>
       run(`a-lock-with-a-long-name-${at}`, { thresholds: [{ ...limit, observed, ok: at === 0 }] }),
     );
@@ -273,7 +290,8 @@ describe('the HTML report in a browser', () => {
     expect(value!.x + value!.width).toBeLessThan(line!.x);
     const nameYs = (await attributesOf(chart.locator('text.name'), 'y')).map(Number);
     const pieces = [...(await chart.locator('.wanted').getAttribute('d'))!.matchAll(/,([\d.]+)v([\d.]+)/g)];
-    const crosses = (y: number) => pieces.some(([, top, length]) => y - 6 > Number(top) && y - 6 < Number(top) + Number(length));
+    const crosses = (y: number) =>
+      pieces.some(([, top, length]) => y - 6 > Number(top) && y - 6 < Number(top) + Number(length));
     expect([pieces.length, nameYs.filter(crosses)]).toEqual([2, []]);
     expect(await tab.locator('table.wraps caption').first().isVisible()).toBe(true);
   });

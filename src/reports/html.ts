@@ -21,7 +21,7 @@ import type { Block, Finding, Note, Page, Reporter, ReportStyle, Table } from '.
 export default {
   name: 'html',
   help: 'an HTML report with charts',
-  render(given, { linkTo }) {
+  render(given, { linkTo }: Partial<ReportStyle> = {}) {
     const page = withLinks(withLoadOnce(given), linkTo);
     const { title, blocks, repeat, folder, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
@@ -63,8 +63,12 @@ export default {
 
 /** Replaces the folder in the link of each row by the address of its report. */
 function withLinks(page: Page, linkTo: ReportStyle['linkTo']): Page {
-  const linked = ({ rows }: Table) => rows.map((row) => (row.link ? { ...row, link: linkTo?.(row.link) ?? null } : row));
-  return { ...page, blocks: page.blocks.map((block) => (block.kind === 'table' ? { ...block, rows: linked(block) } : block)) };
+  const linked = ({ rows }: Table) =>
+    rows.map((row) => (row.link ? { ...row, link: linkTo?.(row.link) ?? null } : row));
+  return {
+    ...page,
+    blocks: page.blocks.map((block) => (block.kind === 'table' ? { ...block, rows: linked(block) } : block)),
+  };
 }
 
 function hasScene(block: Block): boolean {

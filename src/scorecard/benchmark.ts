@@ -63,7 +63,8 @@ export async function shippedAs(strategy: string, waitMs: number, options: Optio
   const setUp = setUpOf(options.resolve({ strategy }).strategies[0]);
   const { strategies, persistence } = options.resolve({ ...setUp, strategy, retry: shippedRetry });
   const [own] = strategies;
-  if (own.env !== undefined) return { persistence, lock: { ...own, retry: { ...own.retry, onlyIfSingleAttempt: true } } };
+  if (own.env !== undefined)
+    return { persistence, lock: { ...own, retry: { ...own.retry, onlyIfSingleAttempt: true } } };
   const setsOnlyServers = /^[\w-]+([@,](nodes|replicas)=\d+)*$/.test(strategy);
   const code = setsOnlyServers ? await options.writeCode(own.name, { waitMs }) : null;
   if (code === null) return { persistence, lock: own };
@@ -80,7 +81,12 @@ const outcomes: Readonly<Record<number, BenchmarkResult['outcome']>> = {
 };
 
 /** Takes the outcome from the exit code that a benchmark of this lock alone would have. */
-export function resultOfRun(run: RunResult, isIncomplete: boolean, plan: Pick<Plan, 'thresholds'>, code?: string): BenchmarkResult {
+export function resultOfRun(
+  run: RunResult,
+  isIncomplete: boolean,
+  plan: Pick<Plan, 'thresholds'>,
+  code?: string,
+): BenchmarkResult {
   const outcome = outcomes[exitCodeOf([run], isIncomplete)] ?? (plan.thresholds.length > 0 ? 'meets' : 'measured');
   const isOwn = run.lockTest !== undefined && !hasDefaultRetries(run);
   return {
@@ -123,7 +129,8 @@ export async function benchmarkLocks(
       const result = signal.aborted ? null : await runBenchmark({ ...plan, persistence, strategies: locks }, settings);
       for (const [strategy, { lock, code }] of group) {
         const run = result?.runs.find((one) => one.strategy === lock.label);
-        if (result === null || run === undefined) giveUp(strategy, signal.aborted ? interrupted : 'nothing was measured');
+        if (result === null || run === undefined)
+          giveUp(strategy, signal.aborted ? interrupted : 'nothing was measured');
         else results.set(strategy, resultOfRun(run, lacksRecords(result), plan, code));
       }
     } catch (error) {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { standstillEvidence } from '../verify/checks/assumptions.js';
 import { evaluated } from '../verify/checks/shared/verdict.js';
-import { etcd, fault, run, type RunChanges } from '../reports/benchmark/testing.js';
+import { etcd, fault, quorum, replicated, run, type RunChanges } from '../reports/benchmark/testing.js';
 import { LockbenchError, type ErrorCode, type FaultOutcome } from '../contract/index.js';
 import { emptyCell, reasonOf } from './cell.js';
 import { planOf } from '../measure/run/testing.js';
@@ -79,4 +79,15 @@ it('lets a failover without recovery outweigh one that recovered', () => {
   const empty = emptyCell({ fault: 'failover', prediction: null, command: '' }, '');
   const trials = (['no lock', 'no lock', 'held'] as const).map((outcome) => ({ ...empty, outcome }));
   expect(cellOfTrials(trials, [])).toMatchObject({ outcome: 'no lock', outcomes: { 'no lock': 2, held: 1 } });
+});
+
+it.each([
+  ['crash', 0, replicated, 'not decided'],
+  ['crash', 3400, replicated, 'held'],
+  ['planned', 0, replicated, 'held'],
+  ['crash', 0, quorum, 'held'],
+] as const)('a failover by %s with an outage of %i ms is evaluated: %#', async (how, worksMs, servers, outcome) => {
+  const test = { isInstant: true, plan: await planOf({ strategy: 'single', duration: '9s' }) };
+  const failover = { how, worksMs, recovery: 'recovered' } as RunChanges['failover'] & object;
+  expect(outcomeOf(run('lock', { ...servers, failover, faults: [fault()] }), test)[0]).toBe(outcome);
 });

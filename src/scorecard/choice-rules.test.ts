@@ -12,7 +12,7 @@ import { events } from './events.js';
 
 const own = row('own', [], { lockTest: cleanSearch });
 
-it('chooses nothing from no locks', () => expect(choose([])).toStrictEqual({ fast: [], available: [], fenced: [] }));
+it('chooses nothing from no locks', () => expect(choose([])).toStrictEqual({ fast: [], survivors: [], fenced: [] }));
 
 it("prefers a known lock to the user's lock", () => {
   expect(choose([own, row('single')]).simplest?.strategy).toBe('single');

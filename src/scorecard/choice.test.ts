@@ -35,14 +35,14 @@ it('chooses a lock for each need', () => {
     row('stays locked', 100, { kill: 'held' }, { hasMistake: true }),
     row('not measured', null, { kill: 'held' }),
     single,
-    row('quorum', 5300, { kill: 'held', 'pause-before-write': 'late write' }),
+    row('quorum', 5300, { kill: 'held', 'pause-before-write': 'late write' }, { servers: 3 }),
     row('loses tokens', 400, { ...fenced, 'restart-empty': 'BROKEN' }, { setUp: null, hasTokens: true }),
-    row('consensus', 5400, { ...fenced, kill: 'held' }, { setUp: null, hasTokens: true }),
+    row('consensus', 5400, { ...fenced, kill: 'held' }, { servers: 3, hasTokens: true }),
     row('untried tokens', 9000, { kill: 'no lock' }, { setUp: null, hasTokens: true }),
   ]);
   expect(choice.simplest).toBe(single);
   expect(names(choice.fast)).toEqual(['single', 'quorum', 'loses tokens']);
-  expect(names(choice.available)).toEqual(['quorum', 'consensus']);
+  expect(names(choice.survivors)).toEqual(['quorum', 'consensus']);
   expect(names(choice.fenced)).toEqual(['consensus']);
 });
 
@@ -60,10 +60,10 @@ it.each([
 });
 
 it('takes availability from the takeover, and lets no event make a lock worse than single', () => {
-  const plain = row('replicas', 200, { kill: 'no lock' }, clean);
+  const plain = row('replicas', 200, { kill: 'no lock' }, { ...clean, servers: 3 });
   const events = [
     { event: 'server dies', outcome: 'held' },
     { event: 'network splits', outcome: 'BROKEN' },
   ] as ScorecardCell[];
-  expect(names(choose([{ ...plain, cells: [...plain.cells, ...events] }, single]).available)).toEqual(['replicas']);
+  expect(names(choose([{ ...plain, cells: [...plain.cells, ...events] }, single]).survivors)).toEqual(['replicas']);
 });

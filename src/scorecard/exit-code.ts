@@ -21,7 +21,7 @@ export function exitCodeOf({ rows, load, benchmark }: Scorecard, hasOwn: boolean
     return exitCodes.violation;
   const ofOwn = (hasOwn || own.lockTest) && own.benchmark && codesOfOutcomes[own.benchmark.outcome];
   if (ofOwn) return ofOwn;
-  if (choose(rows).simplest !== undefined || own.benchmark?.outcome === 'meets' && own.lockTest) return exitCodes.ok;
+  if (choose(rows).simplest !== undefined || (own.benchmark?.outcome === 'meets' && own.lockTest)) return exitCodes.ok;
   // A run that is not valid meets nothing, but does not show that its lock is too slow either.
   if (benchmark?.thresholds.length)
     return rows.every((row) => row.benchmark?.figures === undefined || row.benchmark.outcome === 'inconclusive')

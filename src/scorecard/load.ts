@@ -266,7 +266,10 @@ async function inRealTime(strategy: string, options: LoadOptions, settings: Lock
       const tried = await run({ ...paceOf({ ...load, rateHz: Number(hz.toPrecision(3)) }), duration: `${seconds}s` });
       return tried !== undefined && overloadOfRun(tried) === null;
     });
-    const waits = carries && { waitUs: { p50: paced.waitUs.p50, p99: paced.waitUs.p99 }, failedShare: failedShare(paced) };
+    const waits = carries && {
+      waitUs: { p50: paced.waitUs.p50, p99: paced.waitUs.p99 },
+      failedShare: failedShare(paced),
+    };
     return { ...empty, carries, mostHz, isLowerBound, ...waits };
   } catch (error) {
     return { ...empty, why: reasonOf(error) };

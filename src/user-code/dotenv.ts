@@ -38,7 +38,9 @@ export function useDotenv(path: string | undefined): void {
   if (path !== current.path) current = path === undefined ? {} : { path, variables: variablesIn(path) };
   secretsIn(current.variables ?? {}).forEach(rememberPassword);
   const ignored = Object.keys(current.variables ?? {}).filter(isIgnoredVariable);
-  const referring = Object.entries(current.variables ?? {}).flatMap(([name, value = '']) => (/\$\{\w/.test(value) ? name : []));
+  const referring = Object.entries(current.variables ?? {}).flatMap(([name, value = '']) =>
+    /\$\{\w/.test(value) ? name : [],
+  );
   notes = referring.length === 0 ? [] : [`--dotenv does not expand the \${...} in ${inWords(referring)}`];
   if (ignored.length > 0)
     addDotenvNote(

@@ -71,7 +71,9 @@ export function tailComparisonsOf(
   const main = measurements.find(({ name }) => name === 'hot' || name === 'chosen');
   if (main === undefined) return [];
   const [lowest, ...others] = rankedTails(comparableRuns(runs)).map(({ run, p99Us }) => {
-    const blocks = ofBlocks(run, (main.queueWarmupMs ?? run.replay) !== undefined, ({ waitUs }) => inverseOf(waitUs?.p99 ?? 0));
+    const blocks = ofBlocks(run, (main.queueWarmupMs ?? run.replay) !== undefined, ({ waitUs }) =>
+      inverseOf(waitUs?.p99 ?? 0),
+    );
     return { strategy: run.strategy, p99Us, ratesHz: blocks ?? inGroups(p99sOf(run).map(inverseOf), main.windows) };
   });
   return others.map((other) => ({

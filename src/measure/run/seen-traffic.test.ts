@@ -57,5 +57,6 @@ it('adds up a hidden common key only where it is equal, and keeps no mark of it'
       profile: { jobs: 5, kinds: [{ command: 'GET', count: 5, refused: 0, failed: 0, replyUs: 1, commonKey }] },
     };
   };
-  expect(trafficOfRun(['a', 'a', 'b'].map(profileOf)).profile?.kinds[0].commonKey).toEqual({ key: 'k:?', count: 10 });
+  const { jobs, kinds } = trafficOfRun(['a', 'a', 'b'].map(profileOf)).profile!;
+  expect([jobs, kinds[0].commonKey]).toEqual([15, { key: 'k:?', count: 10 }]);
 });

@@ -2,7 +2,7 @@
  * Starts workers as threads or processes. To save time, workers start at the same time as the servers, and get their
  * tasks later.
  */
-import { Worker } from 'node:worker_threads';
+import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { withBackupsInThread } from '../../user-code/backups/backup-run.js';
 import { hideSecrets } from '../../base/passwords.js';
 import type { Plan } from '../../contract/index.js';
@@ -45,8 +45,8 @@ export async function killWorkers(startedWorkers: readonly StartedWorker[]): Pro
   await Promise.all(startedWorkers.map((startedWorker) => startedWorker.kill()));
 }
 
-function startThread(plugins: WorkerPlugins): StartedWorker {
-  const options = {
+export function threadOptionsOf(plugins: WorkerPlugins): WorkerOptions {
+  return {
     workerData: plugins,
     // In V8, the memory for new objects consists of three semi-spaces. The limit is therefore three times the size of a
     // semi-space.
@@ -54,6 +54,10 @@ function startThread(plugins: WorkerPlugins): StartedWorker {
     stdout: true,
     ...(plugins.strategy.dotenv !== undefined && { env: withDotenv() }),
   };
+}
+
+function startThread(plugins: WorkerPlugins): StartedWorker {
+  const options = threadOptionsOf(plugins);
   const worker = withBackupsInThread(() => new Worker(new URL('./thread-entry.js', import.meta.url), options));
   // Write the output of workers to standard error, because standard output is for the report. `pipe()` is not used,
   // because it would add listeners to process.stderr for each worker.

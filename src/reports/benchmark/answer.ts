@@ -5,7 +5,13 @@ import { firstFew, inWords, plural, rangeText } from '../../base/words.js';
 import { layoutOf, exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
-import { assess, exitCodeOf, hasFailed, isSafetyInconclusive, type WhyUntested } from '../../measure/metrics/assessment.js';
+import {
+  assess,
+  exitCodeOf,
+  hasFailed,
+  isSafetyInconclusive,
+  type WhyUntested,
+} from '../../measure/metrics/assessment.js';
 import { endedBeforeMetrics } from '../../measure/metrics/metrics.js';
 import { rateReached, wasOnlyRejected } from '../../measure/metrics/run-validity.js';
 import { lacksSamples } from '../../measure/metrics/thresholds.js';
@@ -193,7 +199,9 @@ function meetText(runs: readonly RunResult[]): string {
 }
 
 const meetsAll = (run: RunResult): boolean =>
-  run.thresholds.length > 0 && run.thresholds.every((one) => one.ok && !isUndecided(one, run)) && exitCodeOf([run], false) === exitCodes.ok;
+  run.thresholds.length > 0 &&
+  run.thresholds.every((one) => one.ok && !isUndecided(one, run)) &&
+  exitCodeOf([run], false) === exitCodes.ok;
 
 /** Gives the answer of a run whose thresholds were all met, which must come before any caveat. */
 export function metAnswer({ runs, exitCode }: Result): readonly string[] {
@@ -215,10 +223,17 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   if (failed.every(({ threshold }) => threshold.isUnconfirmed))
     return [`${unconfirmedText(failed.map(({ run }) => run))}.`];
   const [{ run, threshold }] = failed;
-  const [failing, meeting] = [[...new Set(failed.map((one) => one.run))], runs.filter(meetsAll)];
+  const meetsSame = (one: RunResult): boolean =>
+    meetsAll(one) && texts.every((text) => one.thresholds.some((limit) => limit.text === text));
+  const [failing, meeting] = [[...new Set(failed.map((one) => one.run))], runs.filter(meetsSame)];
   if (meeting.length > 0) {
-    const values = failed.map((one) => `${one.threshold.metric} ${one.threshold.observed === null ? 'has no value' : measuredText(one.threshold, one.run)}`);
-    return [`${meetText(meeting)}; ${shortNamesOf(failing)} ${plural(failing.length, 'does', 'do')} not (${firstFew(values).join(', ')}).`];
+    const values = failed.map(
+      (one) =>
+        `${one.threshold.metric} ${one.threshold.observed === null ? 'has no value' : measuredText(one.threshold, one.run)}`,
+    );
+    return [
+      `${meetText(meeting)}; ${shortNamesOf(failing)} ${plural(failing.length, 'does', 'do')} not (${firstFew(values).join(', ')}).`,
+    ];
   }
   const value = failed.length === 1 && threshold.observed !== null ? ` (measured ${measuredText(threshold, run)})` : '';
   const which = texts.length > 2 ? '' : `: ${inWords(texts)}${value}`;

@@ -214,7 +214,9 @@ export function thresholdFacts({ runs }: Result): readonly Fact[] {
   const facts = runs.flatMap((run) =>
     run.thresholds.map((threshold) => ({
       labels: [run.strategy],
-      text: endedBeforeMetrics(run) ? `? ${threshold.text}: not measured, because the run ended early` : `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${loadOfThreshold(threshold, run, run.freeKey ? ' (contended)' : '')}: ${thresholdText(threshold, run)}`,
+      text: endedBeforeMetrics(run)
+        ? `? ${threshold.text}: not measured, because the run ended early`
+        : `${isUndecided(threshold, run) ? '?' : threshold.ok ? '✓' : '✗'} ${threshold.text}${loadOfThreshold(threshold, run, run.freeKey ? ' (contended)' : '')}: ${thresholdText(threshold, run)}`,
     })),
   );
   const byText = Map.groupBy(facts, ({ text }) => text);

@@ -29,10 +29,27 @@ it('says first which lock meets the limits, and puts a skipped search into the l
   });
 });
 
+it("names a lock's own lease in the load, and not as a warning", () => {
+  const lockTest = {
+    ...cleanSearch,
+    findings: [{ name: 'fixed-lease', isMistake: false }],
+  } as LockTest;
+  const { load, caveats } = overviewIn(
+    runPage(result([run('a', { lockTest, givenTtlMs: 2000, ttlMs: 10_000 }), run('b')])),
+  );
+  expect([load[0], caveats.join()]).toEqual([
+    expect.stringContaining('lease of 10s (a)'),
+    expect.not.stringContaining('TTL'),
+  ]);
+});
+
 it('says so once if all locks meet them', () => {
   const page = runPage(result([limited('a', 5), limited('b', 5)]));
   const { status, conclusions } = overviewIn(page);
-  expect([page.answer[0], status.text]).toEqual(['a and b meet both limits.', expect.stringMatching(/^a and b meet both limits\. No viol/)]);
+  expect([page.answer[0], status.text]).toEqual([
+    'a and b meet both limits.',
+    expect.stringMatching(/^a and b meet both limits\. No viol/),
+  ]);
   expect(conclusions.join()).not.toContain('meet');
 });
 
@@ -57,7 +74,8 @@ it('says where the waiting is, for the slowest lock, if one key has most of it',
       waitBreakdown: { requests: 1000, queuedUs: 590_000, overtakenUs: 0, noJobUs: 410_000, notSentUs: 0 },
     });
   // 220 × 35,850 is 91 % of 220 × 35,850 + 780 × 1,000.
-  const text = 'With slow, key 1 has 22 % of the requests and 91 % of the waiting. For 41 % of all waiting, no job was running.';
+  const text =
+    'With slow, key 1 has 22 % of the requests and 91 % of the waiting. For 41 % of all waiting, no job was running.';
   const page = runPage(result([run('quick'), slow(35_850)]));
   expect([page.notes![0].text, overviewIn(page).conclusions[0]]).toEqual([text, text]);
   expect(hotKeyTexts([slow(3000)])).toEqual([]);

@@ -41,7 +41,10 @@ function waitCell({ waitUs }: KeyResult, statistic: (typeof statistics)[number])
 
 /** Says where the waiting is, for the lock with the longest mean wait, if one key causes most of it. */
 export function hotKeyTexts(runs: readonly RunResult[]): readonly string[] {
-  const run = runs.filter((one) => !runsWithoutLock(one)).toSorted((a, b) => (b.waitUs.mean ?? 0) - (a.waitUs.mean ?? 0)).at(0);
+  const run = runs
+    .filter((one) => !runsWithoutLock(one))
+    .toSorted((a, b) => (b.waitUs.mean ?? 0) - (a.waitUs.mean ?? 0))
+    .at(0);
   const all = run?.hottestKeys ?? [];
   const waitOf = ({ waitUs }: KeyResult): number => (waitUs.mean ?? 0) * waitUs.count;
   const hot = all.find((one) => one.key !== null && waitOf(one) > sum(all, waitOf) / 2);
@@ -49,7 +52,8 @@ export function hotKeyTexts(runs: readonly RunResult[]): readonly string[] {
   const [requests, waiting] = [hot.requests / sum(all, (one) => one.requests), waitOf(hot) / sum(all, waitOf)];
   const shares = `${labelOf(hot, run)} has ${formatPercent(requests, 2)} of the requests and ${formatPercent(waiting, 2)} of the waiting.`;
   const parts = partsOfMeanWait(run);
-  const idle = parts && ` For ${formatPercent(parts.noJobUs / run.waitUs.mean!, 2)} of all waiting, no job was running.`;
+  const idle =
+    parts && ` For ${formatPercent(parts.noJobUs / run.waitUs.mean!, 2)} of all waiting, no job was running.`;
   return [`${runs.length > 1 ? `With ${run.strategy}, ` : ''}${shares}${idle ?? ''}`];
 }
 

@@ -42,6 +42,7 @@ function warningsIn({ blocks, assessment }: VerdictParts): readonly ListedWarnin
   const inVerdict = assessment.status === 'WARN' ? codesOf(assessment.warnings.filter(causesWarn)) : [];
   const all = blocks.flatMap((block): readonly ListedWarning[] => {
     if (block.kind !== 'diagnostic') return block.kind === 'findings' && !block.isDetail ? block.findings : [];
+    if (block.isDetail === true) return [];
     const { level, subject, summary, warningCodes: [code = ''] = [] } = block;
     return [{ level, labels: subject ? [subject] : [], text: summary, code }];
   });

@@ -56,19 +56,20 @@ export function faultTextsOf(run: RunResult): readonly string[] {
   return [...new Set(texts)];
 }
 
+export const leaseText = ({ givenTtlMs, ttlMs, lockTest, longestLeaseMs }: RunResult): string =>
+  givenTtlMs === undefined ? `TTL ${formatSettingMs(ttlMs)}` : ownLeaseText(lockTest ?? {}, ttlMs, longestLeaseMs);
+
 export const loadHeading = (run: RunResult): Heading => loadHeadingWith(run, faultTextsOf(run));
 
 export function loadHeadingWith(run: RunResult, faults: readonly string[]): Heading {
-  const { load, thinkMs, ttlMs, workload, holder } = run;
+  const { load, thinkMs, workload, holder } = run;
   const start = shortLoadHeading(run);
   const settings = [
     ...start.settings,
     run.replay?.hasDurations ? `recorded jobs (mean ${formatSettingMs(run.holdMs)})` : `hold ${holdOption(run)}`,
     load.targetHz === null && `think ${formatSettingMs(thinkMs)}`,
     load.shape === 'bursts' && `every ${formatSettingMs(thinkMs)}`,
-    run.givenTtlMs === undefined
-      ? `TTL ${formatSettingMs(ttlMs)}`
-      : ownLeaseText(run.lockTest ?? {}, ttlMs, run.longestLeaseMs),
+    leaseText(run),
     run.lockTest?.isSearchSkipped === true && 'no search for bugs',
     workload !== 'hold' && `workload ${workload}`,
     holder === 'naive' && 'holder naive',

@@ -8,11 +8,19 @@ import { longestOutage } from '../../measure/metrics/outage.js';
 import { isRamp } from '../../measure/metrics/warnings/of-measurement.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import type { PageContent } from '../shared/page.js';
-import { controlNotes, failureAnswer, metAnswer, partialAnswer, replicaAnswer, summaryOfRun, thresholdAnswer } from './answer.js';
+import {
+  controlNotes,
+  failureAnswer,
+  metAnswer,
+  partialAnswer,
+  replicaAnswer,
+  summaryOfRun,
+  thresholdAnswer,
+} from './answer.js';
 import { rampDetails } from './diagnosis.js';
 import { untestedTexts } from './exit-line.js';
 import { troubleAnswer } from './fault-answer.js';
-import { faultTextsOf, loadHeadingWith, retryHeading, sharedHeading } from './loads.js';
+import { faultTextsOf, leaseText, loadHeadingWith, retryHeading, sharedHeading } from './loads.js';
 import { hotKeyTexts } from './hottest-keys.js';
 import { metricCell } from './main-table.js';
 import { hasFaults, hasPassed, shortNamesOf, wasHit } from './run-facts.js';
@@ -110,9 +118,11 @@ export function untriedCaveats(runs: readonly RunResult[]): readonly string[] {
 export function loadTexts(runs: readonly RunResult[], retryOf = retryHeading): readonly string[] {
   if (!runs.some((run) => subjectOf(run).recordsHolders)) return [];
   const { settings } = sharedHeading(runs.map((run) => loadHeadingWith(run, [])));
-  return [
-    `${runs.some(({ freeKey }) => freeKey) ? 'Contended load' : 'Load'}: ${settings.join(', ')}${retryOf(runs)}.`,
-  ];
+  const leases = runs.flatMap((run) =>
+    run.givenTtlMs === undefined || settings.includes(leaseText(run)) ? [] : `${leaseText(run)} (${run.design})`,
+  );
+  const parts = [...settings, ...new Set(leases)].join(', ');
+  return [`${runs.some(({ freeKey }) => freeKey) ? 'Contended load' : 'Load'}: ${parts}${retryOf(runs)}.`];
 }
 
 /** Names the locks that a fault left working, if it caused an outage of others. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Replay } from '../../contract/index.js';
 import { mainTables } from './lock-page.js';
-import { freeKey, recordedReplay, result, run } from './testing.js';
+import { freeKey, recordedReplay, result, round, run } from './testing.js';
 
 function lastRowOf(...replays: Replay[]): string[] {
   const [{ rows, columns }] = mainTables(result(replays.map((replay, at) => run(`lock${at}`, { replay }))));
@@ -33,7 +33,9 @@ it('shows no recording beside replays of different parts', () => {
 });
 
 it('keeps the recording with the replay, below an uncontended phase', () => {
-  const [{ rows }] = mainTables(result([run('lock', { replay: recordedReplay, freeKey: freeKey() })]));
+  const [{ rows }] = mainTables(
+    result([run('lock', { replay: recordedReplay, freeKey: freeKey(), repeats: [round(1, 1)] })]),
+  );
   expect(rows.map(({ label, heading }) => [label, heading === rows[1].heading])).toEqual([
     ['lock', false],
     ['lock', true],

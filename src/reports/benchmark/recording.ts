@@ -2,7 +2,7 @@
 import { omit } from '../../base/omit.js';
 import { formatFigure } from '../../base/units.js';
 import type { Replay, RunResult } from '../../contract/index.js';
-import { metricNamed, neededSamples } from '../../measure/metrics/metrics.js';
+import { endedBeforeMetrics, metricNamed, neededSamples } from '../../measure/metrics/metrics.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 
 /** Returns the metrics that a log has recorded, by name. Undefined if it has no waits. */
@@ -25,7 +25,7 @@ export function sharedReplay(runs: readonly RunResult[]): Replay | undefined {
 export function withRecording(table: Table, runs: readonly RunResult[]): Table {
   const replay = sharedReplay(runs);
   const values = replay && recordedValues(replay);
-  if (values === undefined || table.rows.length === 0) return table;
+  if (values === undefined || runs.every(endedBeforeMetrics)) return table;
   const cellOf = ({ group, title }: Column): Cell => {
     const name = group === undefined ? title : `${group}.${title}`;
     const [value, metric] = [values.get(name), metricNamed(name)];

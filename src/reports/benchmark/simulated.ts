@@ -102,7 +102,9 @@ function trailingBlocks(run: SimulatedLock): readonly Block[] {
   const isInLoad = (one: LockFinding): boolean => run.verdicts !== undefined && explainsTtl(one);
   const accepted = findings.filter(({ isAccepted, story }) => isAccepted && story?.mistake != null);
   const blocks: Block[] = [
-    ...warnings.map((one) => diagnosticOf(one, { ...common, isDetail: hasBugs ? !affectsResults(one) : isInLoad(one) })),
+    ...warnings.map((one) =>
+      diagnosticOf(one, { ...common, isDetail: hasBugs ? !affectsResults(one) : isInLoad(one) }),
+    ),
     ...accepted.map((one) => diagnosticOf(one, { ...common, isDetail: true })),
   ];
   if (!coverage || hasBugs || lockTest.isUnsearched) return blocks;

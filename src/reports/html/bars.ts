@@ -41,7 +41,7 @@ function drawRows(
   const drawn = columns.map(({ title, cells, full, limit }, column) => {
     const start = left + column * columnWidth;
     // With a limit, the values stand before the bars. A value beyond the line would look like a failure.
-    const x = limit ? start + letterWidth * (longestText + 2) : start;
+    const x = limit ? start + letterWidth * (longestText + 3) : start;
     const widthOf = (value = 0): number => (value > 0 ? (fullWidth * value) / full : 0);
     const limitX = x + widthOf(limit?.value);
     const bars = cells.map((cell, row) => {
@@ -54,7 +54,9 @@ function drawRows(
     });
     const anchor = limitX - x > fullWidth / 2 ? 'end' : 'start';
     // The line leaves out the names, which can stand above the bars.
-    const pieces = cells.map((_, row) => `M${limitX},${topOf(row) + barOffset - 2}v${barHeight + (isStacked ? 4 : 10)}`);
+    const pieces = cells.map(
+      (_, row) => `M${limitX},${topOf(row) + barOffset - 2}v${barHeight + (isStacked ? 4 : 10)}`,
+    );
     const line = html`<path class="wanted" d="${pieces.join('')}" />
       <text x="${limitX}" y="${bottom + 14}" text-anchor="${anchor}">limit ${limit?.text ?? ''}</text>`;
     return html`<text class="soft" x="${start}" y="${labelHeight}">${title}</text>${bars}${limit ? line : nothing}`;

@@ -225,12 +225,12 @@ function drawCurves(
       ...labels.map(
         (label) =>
           html`<line class="grid" x1="${x(label.x)}" x2="${x(label.x)}" y1="${top}" y2="${bottom + 6}" /><text
-            class="soft x-label"
-            x="${x(label.x)}"
-            y="${bottom + 24}"
-            text-anchor="${label.x === 0 ? 'start' : label.x > 0.95 && !isWide ? 'end' : 'middle'}"
-            >${label.text}</text
-          >`,
+              class="soft x-label"
+              x="${x(label.x)}"
+              y="${bottom + 24}"
+              text-anchor="${label.x === 0 ? 'start' : label.x > 0.95 && !isWide ? 'end' : 'middle'}"
+              >${label.text}</text
+            >`,
       ),
       hasUnitBelow
         ? html`<text class="soft" x="${right}" y="${bottom + 42}" text-anchor="end">${unit}</text>`
@@ -271,9 +271,7 @@ function drawCurves(
           : html`<circle class="ring" cx="${x(marked[0])}" cy="${y(marked[1])}" r="9" stroke="${colour}" />`,
       ),
       ...curves.flatMap(({ colour, points, dots = points }) =>
-        dots.map(
-          ([share, value]) => html`<circle cx="${x(share)}" cy="${y(value)}" r="3.5" fill="${colour}" />`,
-        ),
+        dots.map(([share, value]) => html`<circle cx="${x(share)}" cy="${y(value)}" r="3.5" fill="${colour}" />`),
       ),
       ...curves.flatMap(({ failed = [] }) =>
         failed.map(

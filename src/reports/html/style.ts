@@ -56,7 +56,7 @@ thead th{color:var(--soft);font-size:14px;font-weight:500;vertical-align:bottom}
 thead .group{text-align:center}
 table tbody .heading th{white-space:normal;font-weight:400;color:var(--soft);padding-top:14px}
 .heading .result{float:right;margin-left:12px;color:var(--ink)}
-th.left,td.left{text-align:left;white-space:normal}
+th.left,td.left{text-align:left;white-space:normal}td.left .pill{white-space:nowrap}
 h1 .pill{font-size:.8em;border-radius:8px;margin-right:4px}
 .diagnostic h2{margin:4px 0}.diagnostic>details>summary,.labelled dt{font-weight:600}
 .labelled{display:grid;grid-template-columns:minmax(5em,max-content) minmax(50%,1fr);gap:6px 14px;align-items:baseline;margin:10px 0}.labelled dd{margin:0}
@@ -85,6 +85,7 @@ table.lanes td{border:0;font:14px ui-monospace,monospace}table.lanes td small{di
 table.lanes .step{box-shadow:inset 3px 0 var(--soft)}table.lanes .trouble{box-shadow:inset 3px 0 var(--red);font-weight:600}
 td.words,td.string{text-align:left;white-space:normal;min-width:120px;vertical-align:top}
 .swatch{display:inline-block;width:10px;height:10px;border-radius:3px;margin-right:9px}
+tbody th:has(.swatch){position:relative;padding-left:29px!important}th .swatch{position:absolute;margin:.45em 0 0 -19px}
 .pill{display:inline-block;padding:1px 9px;border-radius:99px;font-size:14px;font-weight:600}
 .good,.protected{color:var(--green);background:var(--green-back)}
 .violation{color:var(--red);background:var(--red-back)}

@@ -61,7 +61,8 @@ const figures = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 6, us
 
 /** Returns an input that filters the rows of the table in the same card. It is hidden if scripts are off. */
 export function filterOf(text: string): Markup {
-  return html`<input type="search" placeholder="${text}" aria-label="${text}" hidden /><p class="hint" role="status"></p>`;
+  return html`<input type="search" placeholder="${text}" aria-label="${text}" hidden />
+    <p class="hint" role="status"></p>`;
 }
 
 function fieldText(field: Field): string {
@@ -108,7 +109,9 @@ export function tableOf(
   return html`<table
     class="${isSortable ? 'sortable' : ''} ${isWide ? 'wide' : ''} ${columns.length > fewColumns ? 'many' : ''} ${wraps ? 'wraps' : ''}"
   >
-    <caption>${label}</caption>
+    <caption>
+      ${label}
+    </caption>
     <thead>
       ${
         hasGroups
@@ -157,7 +160,8 @@ function tableCell(column: Column, row: number, section: readonly number[], colo
       <button class="cell" popovertarget="${id}">${cellOf(cell)}</button>${detailOf(cell.detail, id)}
     </td>`;
   if (column.isLeftAligned) return html`<td class="left" data-title="${title}">${cellOf(cell)}</td>`;
-  if (cell.value === undefined) return html`<td data-title="${title}" ${column.isLabel ? settingValue(cell.text) : nothing}>${cellOf(cell)}</td>`;
+  if (cell.value === undefined)
+    return html`<td data-title="${title}" ${column.isLabel ? settingValue(cell.text) : nothing}>${cellOf(cell)}</td>`;
   const share = cell.value / Math.max(...section.map((at) => cells[at].value ?? 0), 1e-9);
   const bar =
     hasBars === true ? html`<i class="bar" style="--share:${share.toFixed(3)};background:${colour}"></i>` : nothing;

@@ -117,10 +117,10 @@ describe('the recommendation', () => {
   });
 
   it('names at most three locks that survive the loss of a server, unless the simplest one does', () => {
-    const others = ['b', 'c', 'd', 'e'].map((name) => row(name, [cell('kill', 'held')]));
+    const others = ['b', 'c', 'd', 'e'].map((name) => row(name, [cell('kill', 'held')], { servers: 3 }));
     const alternatives = (...rows: ScorecardRow[]) => duplicateWork(...rows).filter((line) => line.startsWith('or |'));
     expect(alternatives(row('a'), ...others)).toEqual([expect.stringMatching(/^or \| b, c or d,/)]);
-    const own = { ...others[0], lockTest: cleanSearch };
+    const own = { ...others[0], servers: 1, lockTest: cleanSearch };
     expect([alternatives(...others), alternatives(row('a'), own)]).toEqual([[], []]);
   });
 

@@ -39,7 +39,8 @@ function overlapCell(row: ScorecardRow): Cell {
   const others = cells.filter((cell) => eventOf(row, cell)?.brief === undefined).length;
   // A plain fault makes its special case redundant.
   const names = [...new Set(named)].filter((name) => !name.endsWith('*') || !named.includes(name.slice(0, -1)));
-  if (others > 0) names.push(`${others} ${names.length > 0 ? 'more' : others > 1 ? 'faults below' : 'fault below'}`);
+  if (others > 0)
+    names.push(`${others} ${names.length > 0 ? 'more below' : others > 1 ? 'faults below' : 'fault below'}`);
   if (names.length > 0) return { text: names.join(', ') };
   if (row.cells.every(isOpen)) return { text: 'not tested' };
   const untested = untestedOf(row).length;
@@ -55,16 +56,23 @@ function metricCell(metric: string, unit: MetricUnit, { benchmark, underLoad }: 
   const sign = limit?.isUpperBound ? '≤' : isBound ? '≥' : '';
   const value = limit?.observed ?? plain[metric as keyof typeof plain] ?? null;
   const cell = numberCell(value, (one) => (one === null ? noFigure : sign + formatFigure(one, unit)));
-  const isDoubtful = benchmark?.outcome === 'inconclusive' || (limit && (limit.isUnconfirmed || limit.observed === null));
+  const isDoubtful =
+    benchmark?.outcome === 'inconclusive' || (limit && (limit.isUnconfirmed || limit.observed === null));
   if (isDoubtful) return { ...cell, text: `? ${cell.text}`, level: 'warning' };
   if (limit === undefined) return cell;
-  return limit.ok ? { ...cell, text: `✓ ${cell.text}`, isGood: true } : { ...cell, text: `✗ ${cell.text}`, level: 'violation' };
+  return limit.ok
+    ? { ...cell, text: `✓ ${cell.text}`, isGood: true }
+    : { ...cell, text: `✗ ${cell.text}`, level: 'violation' };
 }
 
 function benchmarkText(benchmark: BenchmarkLoad): string {
   const { replay, rateHz, load, durationMs, keys, latencyMs, thresholds } = benchmark;
   const rate = `${formatCount(rateHz)} requests/s`;
-  const described = [load === 'rate' ? rate : `${rate} (${load})`, `hold ${holdOption(benchmark)}`, countOf(keys, 'key')];
+  const described = [
+    load === 'rate' ? rate : `${rate} (${load})`,
+    `hold ${holdOption(benchmark)}`,
+    countOf(keys, 'key'),
+  ];
   const parts = replay ? [replayName(replay), rate] : [...described, `for ${formatSettingMs(durationMs)}`];
   if (latencyMs.length > 0) parts.push(`round trip ${latencyMs.map(formatSettingMs).join()}`);
   const limits = thresholds.length === 0 ? '' : ` Limits: ${thresholds.map(({ text }) => text).join(', ')}.`;
@@ -86,22 +94,28 @@ function waiterText(rows: readonly ScorecardRow[], { waitMs }: BenchmarkLoad): s
   return sentences.join(' ');
 }
 
-function remarksOf(rows: readonly ScorecardRow[], { benchmark, load }: Scorecard, columns: readonly Column[]): string[] {
+function remarksOf(
+  rows: readonly ScorecardRow[],
+  { benchmark, load }: Scorecard,
+  columns: readonly Column[],
+): string[] {
   const shows = (pattern: RegExp): boolean => columns.some(({ cells }) => cells.some(({ text }) => pattern.test(text)));
-  const remarks = benchmark ? [benchmarkText(benchmark), waiterText(rows, benchmark)] : [];
+  const remarks = benchmark ? [benchmarkText(benchmark)] : [];
   const isSimulated = rows.some(({ underLoad }) => underLoad?.time === 'virtual');
   if (load) remarks.push(`Load: ${loadText(load)}${isSimulated ? ', on the simulated clock where possible' : ''}.`);
   const withReplica = rows.flatMap((row) => {
     const cell = deathCellOf(row);
     if (cell === undefined || isOpen(cell) || !hadReplica(row, cell)) return [];
-    return `With a replica, ${row.strategy} was tested too: ${cellOf(resultOf(row, cell)).text}.`;
+    return `${row.strategy} with a replica: ${deathCell({ ...row, setUp: null, servers: 2 }).text}.`;
   });
   const notes = [
     ...(shows(/[pt]\*/) ? ['* only if a bare majority of the servers had the key.'] : []),
     ...withReplica,
-    ...(shows(/^down /) || withReplica.length > 0 ? ['Downtimes depend on our short timers, so expect longer ones.'] : []),
+    ...(shows(/^down /) || withReplica.length > 0
+      ? ['Downtimes depend on our short timers, so expect longer ones.']
+      : []),
   ];
-  return [...remarks, notes.join(' ')].filter((text) => text !== '');
+  return [...remarks, notes.join(' '), benchmark ? waiterText(rows, benchmark) : ''].filter((text) => text !== '');
 }
 
 export function decisionTable(rows: readonly ScorecardRow[], card: Scorecard): Table {
@@ -112,7 +126,8 @@ export function decisionTable(rows: readonly ScorecardRow[], card: Scorecard): T
     cells: [...rows.map(of), ...(recorded ? [ofRecording] : [])],
   });
   const limited = benchmark?.thresholds.map(({ metric, unit }) => [metric, unit] as const) ?? [];
-  const metrics = (benchmark ?? load) ? new Map<string, MetricUnit>([['wait.p99', 'us'], ['failed', 'ratio'], ...limited]) : [];
+  const metrics =
+    (benchmark ?? load) ? new Map<string, MetricUnit>([['wait.p99', 'us'], ['failed', 'ratio'], ...limited]) : [];
   const columns: Column[] = [
     columnOf('servers', (row) => numberCell(serversOf(row), formatCount)),
     ...[...metrics].map(([metric, unit]) =>

@@ -11,12 +11,28 @@ import { cell, cleanSearch, event, loadResult, pageOf, row } from './cards.testi
 const limit = { text: 'wait.p99<250ms', metric: 'wait.p99', operator: '<', limit: 250_000, unit: 'us' } as const;
 const recorded = { waitMs: { p99: 568 }, gaveUp: 0 };
 const replay = { file: '/logs/traffic.csv', requests: 2000, fileRequests: 2000, speed: 1, recorded } as Replay;
-const load = { replay, load: 'replay', rateHz: 110, durationMs: 15_000, holdMs: 12, keys: 9, latencyMs: [], waitMs: 5000 };
+const load = {
+  replay,
+  load: 'replay',
+  rateHz: 110,
+  durationMs: 15_000,
+  holdMs: 12,
+  keys: 9,
+  latencyMs: [],
+  waitMs: 5000,
+};
 const benchmark: BenchmarkLoad = { ...load, thresholds: [{ ...limit, strategy: null }] };
 
 function waits(ms: number, waiter: 'own' | 'generated' | 'lockbench' = 'generated'): { benchmark: BenchmarkResult } {
   const threshold: ThresholdResult = { ...limit, observed: 1000 * ms, ok: ms < 250, why: '' };
-  const figures = { p99Us: 1000 * ms, isLowerBound: false, failedShare: 0, thresholds: [threshold], warnings: [], waiter };
+  const figures = {
+    p99Us: 1000 * ms,
+    isLowerBound: false,
+    failedShare: 0,
+    thresholds: [threshold],
+    warnings: [],
+    waiter,
+  };
   return { benchmark: { outcome: threshold.ok ? 'meets' : 'misses', figures } };
 }
 const invalid = { benchmark: { ...waits(9).benchmark, outcome: 'inconclusive', why: 'the machine paused' } } as const;
@@ -51,13 +67,18 @@ function screenOf(rows: ScorecardRow[], more: Partial<Scorecard> = { benchmark }
 }
 
 describe('with thresholds', () => {
-  const designs = [failover(waits(155, 'lockbench')), redlock(waits(139)), single(waits(93), 'single-fair'), single(waits(124))];
+  const designs = [
+    failover(waits(155, 'lockbench')),
+    redlock(waits(139)),
+    single(waits(93), 'single-fair'),
+    single(waits(124)),
+  ];
 
   it('starts with the decision and a row for each setup', () => {
     const { exitCode, top, lines, remarks, titles } = screenOf([ours(waits(565, 'own')), ...designs]);
     expect([exitCode, ...top]).toEqual([
       4,
-      'FAIL  ours misses wait.p99<250ms, with 565ms',
+      'FAIL  ours misses your limit wait.p99<250ms (measured 565ms)',
       'Use single-fair: it meets your limit on one server, but stops if its server dies.',
       'To survive that, use redlock, on 5 servers (keeps working).',
       expect.stringMatching(/^None of these locks protects data from a holder that stalls/),
@@ -72,8 +93,10 @@ describe('with thresholds', () => {
     ]);
     expect(remarks).toEqual([
       'Load: traffic.csv, 110 requests/s. Limits: wait.p99<250ms.',
-      expect.stringMatching(/^ours: its own retries and wait limit\. redlock, .* after 5s\. failover: retries about every 20ms/),
-      expect.stringMatching(/^\* only if a bare majority.* With a replica, ours .*: down 5\.0s\. Downtimes depend/),
+      expect.stringMatching(/^\* only if a bare majority.* ours with a replica: down 5\.0s\. Downtimes depend/),
+      expect.stringMatching(
+        /^ours: its own retries and wait limit\. redlock, .* after 5s\. failover: retries about every 20ms/,
+      ),
     ]);
     expect(titles.slice(1, 3)).toEqual(['Each lock under each fault', 'Recommendation']);
   });
@@ -100,7 +123,9 @@ describe('with thresholds', () => {
   it('does not fail a lock for its warnings, and fails one that --strategy names first', () => {
     const rows = [ours({ ...waits(200), lockTest: stuck }), single(waits(9))];
     expect(exitCodeOf({ rows, benchmark } as unknown as Scorecard, true)).toBe(0);
-    expect(exitCodeOf({ rows: [ours(waits(300)), single(waits(9))], benchmark } as unknown as Scorecard, false)).toBe(4);
+    expect(exitCodeOf({ rows: [ours(waits(300)), single(waits(9))], benchmark } as unknown as Scorecard, false)).toBe(
+      4,
+    );
   });
 
   it('marks the figures of a run that is not valid', () => {
@@ -116,7 +141,11 @@ describe('without thresholds', () => {
   });
 
   it.each<[RegExp, ...ScorecardRow[]]>([
-    [/^Against duplicate jobs, use single:.* dies\. To survive that, use failover, on 3 servers \(down 3\.9s\)/, single(), failover()],
+    [
+      /^Against duplicate jobs, use single:.* dies\. To survive that, use failover, on 3 servers \(down 3\.9s\)/,
+      single(),
+      failover(),
+    ],
     [/use single:.* No lock by itself protects .*, as from etcd\.$/, single(), fenced],
     [/use etcd: [^,]* etcd protects data from a holder that stalls only if your storage checks/, fenced],
     [/^None of these locks can be recommended\. None of these locks protects/, single({ hasMistake: true }, 'setnx')],
@@ -124,10 +153,15 @@ describe('without thresholds', () => {
   ])('says %s', (text, ...rows) => expect(screenOf(rows, {}).top.join(' ')).toMatch(text));
 
   it('has columns for a load only if there is one, and says what is untested', () => {
-    expect(screenOf([fenced], {}).lines).toEqual([expect.stringMatching(/^etcd \| 3 \| down 0\.5s \| none seen, \d untested$/)]);
+    expect(screenOf([fenced], {}).lines).toEqual([
+      expect.stringMatching(/^etcd \| 3 \| down 0\.5s \| none seen, \d untested$/),
+    ]);
     const described = { load: { rateHz: 100, holdMs: 10, keys: 4, clients: 8, latencyMs: [] } };
     const { lines, remarks } = screenOf([single({ underLoad: loadResult({ failedShare: 0 }) })], described);
-    expect([lines[0], remarks[0]]).toEqual([expect.stringContaining('| 31.0ms | 0 % |'), expect.stringContaining('simulated')]);
+    expect([lines[0], remarks[0]]).toEqual([
+      expect.stringContaining('| 31.0ms | 0 % |'),
+      expect.stringContaining('simulated'),
+    ]);
   });
 
   it('counts the replica of a tested setup, and the faults that only some locks get', () => {

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ScorecardRow } from '../../scorecard/row.js';
+import { painter } from '../../base/terminal-text.js';
+import { layOut } from '../shared/grid.js';
 import { linesOf } from '../shared/lines.testing.js';
 import { cell, cleanSearch, event, row } from './cards.testing.js';
 import { eventTables } from './events.js';
@@ -9,26 +11,22 @@ const advisory = row('postgres', [cell('restart', 'held')], { backend: 'postgres
 const quorum = (servers: number) => row('q', [cell('restart-empty', 'BROKEN')], { topology: 'quorum', servers });
 const linesFor = (...rows: ScorecardRow[]): string[] => eventTables(rows, 'designs', 1).flatMap(linesOf);
 
-it('puts at most four locks into a table, numbers the titles, and has one legend', () => {
-  const tables = eventTables([single, single, single, single, advisory], 'designs', 1);
+it('puts at most eight locks into a table, numbers the titles, and has one legend', () => {
+  const tables = eventTables([...Array.from({ length: 8 }, () => single), advisory], 'designs', 1);
   expect(
     tables.map(({ title, columns, legend }) => [title, columns.length, legend?.map((one) => one.cell.text)]),
   ).toEqual([
-    [expect.stringContaining('1 of 2'), 4, undefined],
+    [expect.stringContaining('1 of 2'), 8, undefined],
     [expect.stringContaining('2 of 2'), 1, ['TWO HOLDERS', 'UNSAFE UNLESS ABORTED', 'down 1.0s', 'not tested']],
   ]);
 });
 
-it('breaks long names before it halves a table that is too wide', () => {
-  const shapeOf = (...rows: ScorecardRow[]) =>
-    eventTables(rows, 'designs', 1).map(({ columns }) => columns.map(({ head }) => head?.[0] ?? ''));
-  expect(shapeOf(single, single, single, { ...single, strategy: 'failover-sentinel' })).toEqual([
-    ['', '', '', 'failover-'],
-  ]);
-  expect(shapeOf(single, single, single, advisory)).toEqual([
-    ['', ''],
-    ['', ''],
-  ]);
+it('breaks long names, and continues a table that is too wide for a terminal below, with its labels', () => {
+  const [table] = eventTables([single, single, { ...single, strategy: 'failover-sentinel' }, advisory], 'designs', 1);
+  expect(table.columns.map(({ head }) => head?.[0] ?? '')).toEqual(['', '', 'failover-', '']);
+  const { lines } = layOut(table, 80, painter(false));
+  expect(lines.filter((line) => /^A primary restarts empty +\S/.test(line))).toHaveLength(2);
+  expect(lines.filter(({ length }) => length > 80)).toEqual([]);
 });
 
 it('does not call a lease in PostgreSQL immune to a clock jump', () => {

@@ -89,9 +89,9 @@ function tableOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): Tab
   };
 }
 
-/** Breaks a name such as "failover-sentinel" at its first hyphen. */
+/** Breaks a long name such as "failover-sentinel" at its first hyphen. */
 function withTwoLineHead(column: Column): Column {
-  const [, top, bottom] = /^(\w+-)(.+)$/.exec(column.title) ?? [];
+  const [, top, bottom] = /^(?=.{13})(\w+-)(.+)$/.exec(column.title) ?? [];
   return top === undefined ? column : { ...column, head: [top, bottom] };
 }
 

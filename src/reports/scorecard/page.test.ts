@@ -84,26 +84,29 @@ describe('the blocks', () => {
   const unmeasured = row('a', [], { freeLockUs: null });
   const unsafeAnyway = row('a', [cell('kill', 'BROKEN')], { hasMistake: true, breaksWithoutFault: 'again' });
 
+  const first = 'lock | servers | a server dies | two holders after';
+  const withLoad = first.replace('servers', 'servers | wait p99 | failed');
+
   it.each<[string, Parameters<typeof pageOf>, string[]]>([
-    ["a user's lock", [[own]], ['scenario | own', advice, 'fault | own']],
+    ["a user's lock", [[own]], [first, 'fault | own', advice, 'scenario | own']],
     [
       'it and a generated one',
       [[own], { known }],
-      ['scenario | own | known', `${advice} (detail)`, 'fault | own (detail)'],
+      [first, 'scenario | own | known', 'fault | own (detail)', `${advice} (detail)`],
     ],
-    ['these two after a failure', [[own], { known }, 5], ['scenario | own | known', advice, 'fault | own']],
-    ['these two with a load', [[own], { known, load }], ['scenario | own | known', advice, 'fault | own']],
-    ["a user's lock in second place", [[known, own]], [advice, 'fault | known | own']],
-    ["a user's lock without events", [[{ ...own, cells: [cell('cut', 'held')] }]], [advice, 'fault | own']],
-    ["a user's lock with a bug", [[withBug, known]], ['bug', 'hint', advice, 'fault | known']],
-    ['a lock that is unsafe without a fault', [[unsafeAnyway, known]], [advice, 'fault | known']],
-    ['one measured lock of two', [[unmeasured, known]], [advice, 'fault | a | known']],
-    ['no measured lock', [[unmeasured]], ['fault | a']],
+    ['these two after a failure', [[own], { known }, 5], [first, 'fault | own', advice, 'scenario | own | known']],
+    ['these two with a load', [[own], { known, load }], [withLoad, 'fault | own', advice, 'scenario | own | known']],
+    ["a user's lock in second place", [[known, own]], [first, 'fault | known | own', advice]],
+    ["a user's lock without events", [[{ ...own, cells: [cell('cut', 'held')] }]], [first, 'fault | own', advice]],
+    ["a user's lock with a bug", [[withBug, known]], ['bug', 'hint', first, 'fault | known', advice]],
+    ['a lock that is unsafe without a fault', [[unsafeAnyway, known]], [first, 'fault | known', advice]],
+    ['one measured lock of two', [[unmeasured, known]], [first, 'fault | a | known', advice]],
+    ['no measured lock', [[unmeasured]], [first, 'fault | a']],
   ])('of %s', (_, given, names) => expect(namesOf(pageOf(...given))).toEqual(names));
 
   it('include the load, without the locks that have a bug', () => {
     const rows = [withBug, known].map((one) => ({ ...one, underLoad: loadResult() }));
-    expect(pageOf(rows, { load }).blocks[3]).toMatchObject({ label: 'lock', rows: [{ label: 'known' }] });
+    expect(pageOf(rows, { load }).blocks[5]).toMatchObject({ label: 'lock', rows: [{ label: 'known' }] });
   });
 
   it('list all faults with a legend for --full, then unexpected results and tests without a result', () => {

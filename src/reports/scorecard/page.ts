@@ -74,7 +74,9 @@ function blocksOf(card: Scorecard, { shown, own, areDesignsDetail, isMeasured }:
     ...mitigationBlocks(shown),
   ];
   const ofOwn = [
-    ...(own === undefined ? [] : [...eventTables(known ? [own, known] : [own], 'own', trials), ...problemBlocks(own, card)]),
+    ...(own === undefined
+      ? []
+      : [...eventTables(known ? [own, known] : [own], 'own', trials), ...problemBlocks(own, card)]),
     ...warningBlocks(rows),
     ...coverageBlocks(rows),
   ];
@@ -82,7 +84,9 @@ function blocksOf(card: Scorecard, { shown, own, areDesignsDetail, isMeasured }:
   return [
     ...bugBlocks(rows),
     ...(tested.length === 0 ? [] : [decisionTable(tested, card)]),
-    ...(areDesignsDetail ? [...ofOwn, ...comparison.map((block) => ({ ...block, isDetail: true }))] : [...comparison, ...ofOwn]),
+    ...(areDesignsDetail
+      ? [...ofOwn, ...comparison.map((block) => ({ ...block, isDetail: true }))]
+      : [...comparison, ...ofOwn]),
     ...eventTables(shown, 'further', trials),
     ...listsOf(shown, full, trials),
   ];

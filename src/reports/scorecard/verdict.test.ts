@@ -93,6 +93,8 @@ describe('the status line', () => {
     const [dropped, stale] = [event('connection breaks', 'no lock'), cell('pause-before-write', 'late write')];
     const lock = own([dropped, stale, event('planned switch', 'no lock'), event('server dies', 'no lock')]);
     const known = row('known', [dropped, event('planned switch', 'held'), event('server dies', 'not decided')]);
-    expect(topOf([lock, row('single', [stale])], { known })).toContainEqual(expect.stringMatching(/^Worse .*: planned failover\.$/));
+    expect(topOf([lock, row('single', [stale])], { known })).toContainEqual(
+      expect.stringMatching(/^Worse .*: planned failover\.$/),
+    );
   });
 });

@@ -84,13 +84,19 @@ function ownOpening(own: ScorecardRow, card: Scorecard, exitCode: number): Openi
   };
   const [skipped, inconclusive] = ['not tested', 'not decided'].map(countOfOutcome);
   const tested = { ...parts, skipped, inconclusive, remarks };
-  const worse = problemsOf(own, card).flatMap(({ reference, cell }) => (reference === 'better' ? titleOf(own, cell) : []));
+  const worse = problemsOf(own, card).flatMap(({ reference, cell }) =>
+    reference === 'better' ? titleOf(own, cell) : [],
+  );
   if (worse.length > 0) {
     const result = `worse than the built-in lock under ${countOf(worse.length, 'fault')}, no bugs found`;
     const comparison = [`Worse than the built-in lock: ${worse.join('; ')}.`];
     return opening({ ...tested, hasWarning: true, result }, comparison, true);
   }
-  return opening({ ...tested, result: 'no bugs found' }, ['PASS does not mean that the lock is safe.'], remarks.length > 0);
+  return opening(
+    { ...tested, result: 'no bugs found' },
+    ['PASS does not mean that the lock is safe.'],
+    remarks.length > 0,
+  );
 }
 
 function loadOpening({ rows, load }: Scorecard & Required<Pick<Scorecard, 'load'>>, exitCode: number): Opening {

@@ -37,7 +37,10 @@ export function withWrappedColumn(table: Table, width: number): Table {
   return {
     ...table,
     rows: table.rows.flatMap((row, at) =>
-      lines[at].map((_, line) => ({ ...row, label: (line === 0 ? row.label : '').padStart(/^\p{L}|^\./u.test(row.label) ? 0 : labelWidth) })),
+      lines[at].map((_, line) => ({
+        ...row,
+        label: (line === 0 ? row.label : '').padStart(/^\p{L}|^\./u.test(row.label) ? 0 : labelWidth),
+      })),
     ),
     columns: table.columns.map((column) => ({
       ...column,

@@ -23,7 +23,13 @@ export interface Grid {
 }
 
 export function layOut(
-  { label: title, rows, columns, hasValueLabels = false, isWide = false }: Pick<Table, 'label' | 'rows' | 'columns' | 'hasValueLabels' | 'isWide'>,
+  {
+    label: title,
+    rows,
+    columns,
+    hasValueLabels = false,
+    isWide = false,
+  }: Pick<Table, 'label' | 'rows' | 'columns' | 'hasValueLabels' | 'isWide'>,
   width: number,
   paint: Paint,
 ): Grid {

@@ -44,7 +44,8 @@ export function searchAnswer(sweep: Sweep): readonly string[] {
   });
 }
 
-const missedText = (missed: RatedRun): string => `At ${reasonOf(missed)}${clientLimitText(missed.run)}.${nearestLimitText(missed.run)}`;
+const missedText = (missed: RatedRun): string =>
+  `At ${reasonOf(missed)}${clientLimitText(missed.run)}.${nearestLimitText(missed.run)}`;
 
 /** Names the part that was busiest. That is a measurement, and need not be the cause. */
 export function nearestLimitText(run: RunResult): string {

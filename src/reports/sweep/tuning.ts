@@ -82,7 +82,10 @@ function tableOf({ options, runs }: Sweep, all: readonly AssessedSetting[], head
     label: optionHeading(first),
     hasValueLabels: true,
     isFinding: true,
-    rows: all.map(({ settings }) => ({ label: settings[first], link: runs.find((one) => one.settings === settings)?.result?.folder ?? null })),
+    rows: all.map(({ settings }) => ({
+      label: settings[first],
+      link: runs.find((one) => one.settings === settings)?.result?.folder ?? null,
+    })),
     columns,
     remarks: [],
   };
@@ -175,7 +178,8 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
   const found = withDiagnostics(shown, []);
   // All settings usually have the same warnings too.
   const isRepeated = (block: Block, at: number): boolean =>
-    block.kind === 'diagnostic' && found.findIndex((one) => one.kind === 'diagnostic' && one.summary === block.summary) < at;
+    block.kind === 'diagnostic' &&
+    found.findIndex((one) => one.kind === 'diagnostic' && one.summary === block.summary) < at;
   const diagnostics = found
     .filter((block, at) => !isRepeated(block, at))
     .map((block) => (block.kind === 'lines' ? { ...block, isDetail: true } : block));

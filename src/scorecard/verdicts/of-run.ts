@@ -70,6 +70,13 @@ function outcomeOfFault(run: RunResult, test: Pick<Test, 'isInstant' | 'plan'>):
   if (run.faults.some(({ outlastedStallMs }) => outlastedStallMs !== undefined))
     return ['not decided', 'the lease outlasted the stall'];
   if (run.failover?.recovery === 'not decided') return ['not decided', whyRecoveryIsOpen(run.failover)];
+  // No lock works while its only primary is down, so the fault cannot have reached this one.
+  if (
+    run.failover?.worksMs === 0 &&
+    run.failover.how !== 'planned' &&
+    /^(replicated|sentinel)$/.test(run.topology.kind)
+  )
+    return ['not decided', 'the lock kept working before a replica took over, so the fault has missed it'];
   if (run.failover?.recovery === 'no recovery') return ['no lock', ''];
   if (run.failover === undefined && run.faults.some((fault) => isStuck(fault, test))) return ['no lock', ''];
   if (run.faults.some(({ startedMs }) => (startedMs ?? 0) > test.plan.durationMs - stuckMs))

@@ -87,7 +87,10 @@ export function cellsOf(table: Table, layout: Layout, positions: number[]): Cell
     if (wait !== undefined) all.wait.push(cellOf(wait, 'wait'));
     if (duration === undefined) return;
     const held = cells[duration.index] ?? '';
-    const hasFailed = wait !== undefined && isZero.test(held) && unused.some(({ column }) => reportsFailure(column, cells[column.index]));
+    const hasFailed =
+      wait !== undefined &&
+      isZero.test(held) &&
+      unused.some(({ column }) => reportsFailure(column, cells[column.index]));
     const hasGivenUp = hasFailed || (wait !== undefined && isEmpty(held));
     all.duration.push(hasGivenUp ? '' : cellOf(duration, 'duration'));
   });

@@ -19,7 +19,7 @@ it.each([
   ['got lock', 'released'],
 ])('refuses a column with %s and %s, however late the second comes', (first, second) => {
   const cells = ['ok', ...Array.from({ length: 5000 }, () => first), second];
-  expect(() => parseTraffic(withColumn('event', cells))).toThrow(/"event" has both "\w+" and "\w+"/);
+  expect(() => parseTraffic(withColumn('event', cells))).toThrow(/"event" has both ".+" and ".+"/);
 });
 
 it.each([
@@ -30,20 +30,36 @@ it.each([
   expect(() => parseTraffic(text)).toThrow(expect.objectContaining({ hint }));
 });
 
-it.each(['count', 'count(*)', 'doc_count', 'Count of records', 'requests', 'numRequests', 'request_count', 'hits', 'count(key)', 'n'])(
-  'refuses the column %s, unless each row counts one request',
-  (header) => {
-    expect(() => parseTraffic(`time_ms,key,${header}\n1,a,1\n2,a,3`)).toThrow(/counts requests/);
-    expect(parseTraffic(withColumn(header, ['1', '1'])).keys).toHaveLength(2);
-  },
-);
+it.each([
+  'count',
+  'count(*)',
+  'doc_count',
+  'Count of records',
+  'requests',
+  'numRequests',
+  'request_count',
+  'hits',
+  'count(key)',
+  'n',
+])('refuses the column %s, unless each row counts one request', (header) => {
+  expect(() => parseTraffic(`time_ms,key,${header}\n1,a,1\n2,a,3`)).toThrow(/counts requests/);
+  expect(parseTraffic(withColumn(header, ['1', '1'])).keys).toHaveLength(2);
+});
 
 it.each([
   ['host', 'front-end-1', 'start-2', 'my-release-api'],
   ['level', 'info', 'warn'],
   ['outcome', 'ok', 'timeout'],
   ['outcome', 'acquired', 'timeout'],
-  ['msg', 'lock released', 'lock busy', 'could not acquire the lock', 'acquire timed out', 'acquireFailed', 'not acquired'],
+  [
+    'msg',
+    'lock released',
+    'lock busy',
+    'could not acquire the lock',
+    'acquire timed out',
+    'acquireFailed',
+    'not acquired',
+  ],
   ['msg', 'acquired and released', 'released'],
   ['route', '/session/start', '/session/end'],
   ['retries', '0', '3'],

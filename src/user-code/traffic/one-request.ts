@@ -7,7 +7,10 @@ import { lineAt, type Column } from './table.js';
 /** The stages of a request, in order. `ofLocks` says enough, but a host or a route can have a `general` word too. */
 const stages = [
   { ofLocks: /\bacquiring\b/, general: /\b(requested|requesting|waiting|incoming)\b/ },
-  { ofLocks: /\b(acquired?|obtained|locked|(got|took) (the )?lock)\b|^lock$/, general: /\b(start(ed|ing)?|begin|enter(ed)?|granted)\b/ },
+  {
+    ofLocks: /\b(acquired?|obtained|locked|(got|took) (the )?lock)\b|^lock$/,
+    general: /\b(start(ed|ing)?|begin|enter(ed)?|granted)\b/,
+  },
   { ofLocks: /\b(released?|releasing|unlock(ed)?)\b/, general: /\b(end(ed)?|finish(ed)?|completed?|done|exit)\b/ },
 ];
 /** Matches every cell with one of these words, without the cost of splitting it. */
@@ -72,7 +75,9 @@ export function watchColumn(column: Column, layout: Layout): (cell: string) => v
     const stage = cell !== previous && mayNameStage.test(cell) ? stageOf(cell) : undefined;
     previous = cell;
     if (stage === undefined) return;
-    const other = stage.subjects.map((one) => firstStages.getOrInsert(one, stage)).find(({ order }) => order !== stage.order);
+    const other = stage.subjects
+      .map((one) => firstStages.getOrInsert(one, stage))
+      .find(({ order }) => order !== stage.order);
     if (other !== undefined) throw twoStages(column, [other, stage], layout);
   };
 }
@@ -82,7 +87,8 @@ const repeatedRows = 10;
 
 /** @param positions The position in the text of each row. */
 export function refuseRepeatedRows(text: string, positions: readonly number[], times: readonly string[]): void {
-  const isSortedBy = (sign: number) => times.every((time, row) => row === 0 || time === times[row - 1] || (time > times[row - 1]) === sign > 0);
+  const isSortedBy = (sign: number) =>
+    times.every((time, row) => row === 0 || time === times[row - 1] || time > times[row - 1] === sign > 0);
   // No time comes back in a sorted file, which saves a map of all rows.
   if (isSortedBy(1) || isSortedBy(-1)) return;
   const lineOf = (row: number): string => /.*/.exec(text.slice(positions[row] ?? text.length))![0];
