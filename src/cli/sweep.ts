@@ -177,12 +177,10 @@ async function saveLinkedReports(
   const linked = blocks.flatMap((block) =>
     block.kind === 'table' ? block.rows.flatMap(({ link }) => link ?? []) : [],
   );
-  for (const folder of new Set(linked)) {
-    const result = results.find((one) => one.folder === folder)!;
-    await saveReports(
-      folder,
-      runPage(result, () => readHistograms(folder)),
-      note,
-    );
+  for (const result of results) {
+    const { folder } = result;
+    if (folder === null || !linked.includes(folder)) continue;
+    const page = runPage(result, () => readHistograms(folder));
+    await saveReports(folder, page, note);
   }
 }

@@ -88,7 +88,7 @@ export function resultOfRun(
   code?: string,
 ): BenchmarkResult {
   const outcome = outcomes[exitCodeOf([run], isIncomplete)] ?? (plan.thresholds.length > 0 ? 'meets' : 'measured');
-  const isOwn = run.lockTest !== undefined && !hasDefaultRetries(run);
+  const retrier = run.lockTest === undefined || hasDefaultRetries(run) ? 'lockbench' : 'own';
   return {
     outcome,
     ...(outcome === 'inconclusive' && { why: assess(run).whyInvalid.at(0) ?? 'the run ended early' }),
@@ -98,7 +98,7 @@ export function resultOfRun(
       failedShare: failedShare(run),
       thresholds: run.thresholds,
       warnings: measurementWarnings(run).map((warning) => sentenceOf([warning])),
-      waiter: code !== undefined ? 'generated' : isOwn ? 'own' : 'lockbench',
+      waiter: code === undefined ? retrier : 'generated',
     },
     ...(code !== undefined && { code }),
   };

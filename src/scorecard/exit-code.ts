@@ -11,22 +11,25 @@ const codesOfOutcomes: Readonly<Partial<Record<BenchmarkResult['outcome'], numbe
   misses: exitCodes.threshold,
 };
 
+function exitCodeOfLoad({ rows, load, benchmark }: Scorecard): number {
+  if (choose(rows).simplest !== undefined) return exitCodes.ok;
+  const hasFailed = rows.some(({ confirmation, underLoad }) => (confirmation ?? underLoad)?.carries === false);
+  if (load !== undefined && hasFailed) return exitCodes.threshold;
+  if (!benchmark?.thresholds.length) return exitCodes.ok;
+  // A run that is not valid meets nothing, but does not show that its lock is too slow either.
+  const isValid = rows.some((row) => (row.benchmark?.outcome ?? 'inconclusive') !== 'inconclusive');
+  return isValid ? exitCodes.threshold : exitCodes.invalid;
+}
+
 /** @param hasOwn True if the first row is the lock that the user has named as the argument. */
-export function exitCodeOf({ rows, load, benchmark }: Scorecard, hasOwn: boolean): number {
+export function exitCodeOf(card: Scorecard, hasOwn: boolean): number {
+  const { rows } = card;
   if (rows.some(({ lockTest }) => bugsOf(lockTest).length > 0)) return exitCodes.violation;
   const [own] = rows;
   if (hasOwn && own.breaksWithoutFault !== undefined) return exitCodes.violation;
   if (hasOwn && isUntested(own)) return exitCodes.invalid;
-  if (hasOwn && rows.some(({ strategy }) => strategy === 'single') && isWorseThanSingle(own, rows))
-    return exitCodes.violation;
-  const ofOwn = (hasOwn || own.lockTest) && own.benchmark && codesOfOutcomes[own.benchmark.outcome];
-  if (ofOwn) return ofOwn;
-  if (choose(rows).simplest !== undefined || (own.benchmark?.outcome === 'meets' && own.lockTest)) return exitCodes.ok;
-  // A run that is not valid meets nothing, but does not show that its lock is too slow either.
-  if (benchmark?.thresholds.length)
-    return rows.every((row) => row.benchmark?.figures === undefined || row.benchmark.outcome === 'inconclusive')
-      ? exitCodes.invalid
-      : exitCodes.threshold;
-  const hasFailed = rows.some(({ confirmation, underLoad }) => (confirmation ?? underLoad)?.carries === false);
-  return load !== undefined && hasFailed ? exitCodes.threshold : exitCodes.ok;
+  const isCompared = hasOwn && rows.some(({ strategy }) => strategy === 'single');
+  if (isCompared && isWorseThanSingle(own, rows)) return exitCodes.violation;
+  if (own.lockTest === undefined || own.benchmark === undefined) return exitCodeOfLoad(card);
+  return codesOfOutcomes[own.benchmark.outcome] ?? exitCodes.ok;
 }

@@ -85,7 +85,9 @@ it('names what was nearest to its limit at a rate that failed', () => {
   const at = (cpuRatio: number): string =>
     nearestLimitText(
       run('a', {
-        ...{ keys: 1, holdMs: 10, throughputHz: 80 },
+        keys: 1,
+        holdMs: 10,
+        throughputHz: 80,
         serverLoad: { cpuRatio, peakConnections: 1 },
         resources: { ...calm, eventLoopUtilisation: 0.12 },
       }),

@@ -53,7 +53,7 @@ export function hotKeyTexts(runs: readonly RunResult[]): readonly string[] {
   const shares = `${labelOf(hot, run)} has ${formatPercent(requests, 2)} of the requests and ${formatPercent(waiting, 2)} of the waiting.`;
   const parts = partsOfMeanWait(run);
   const idle =
-    parts && ` For ${formatPercent(parts.noJobUs / run.waitUs.mean!, 2)} of all waiting, no job was running.`;
+    parts && ` For ${formatPercent(parts.noJobUs / (run.waitUs.mean ?? NaN), 2)} of all waiting, no job was running.`;
   return [`${runs.length > 1 ? `With ${run.strategy}, ` : ''}${shares}${idle ?? ''}`];
 }
 

@@ -35,7 +35,7 @@ export function withRecording(table: Table, runs: readonly RunResult[]): Table {
   const pace = runs.some((run) => run.replay?.speed !== 1) ? ', at the recorded rate' : '';
   return {
     ...table,
-    rows: [...table.rows, { ...omit(table.rows.at(-1)!, 'link'), label: 'recorded' }],
+    rows: [...table.rows, { ...omit(table.rows[table.rows.length - 1], 'link'), label: 'recorded' }],
     columns: table.columns.map((column) => ({ ...column, cells: [...column.cells, cellOf(column)] })),
     remarks: [...table.remarks, `recorded: what the log says about the same requests${pace}. It changes no verdict.`],
   };

@@ -1,7 +1,7 @@
 /** The first table of every scorecard. A row describes one design on one set of servers. */
 import { formatCount, formatFigure, formatSettingMs, noFigure } from '../../base/units.js';
 import { countOf, inWords } from '../../base/words.js';
-import type { MetricUnit } from '../../contract/index.js';
+import type { MetricUnit, ThresholdResult } from '../../contract/index.js';
 import { holdOption } from '../../rules/hold.js';
 import { replayName } from '../../rules/replay-text.js';
 import type { BenchmarkLoad } from '../../scorecard/benchmark.js';
@@ -35,26 +35,35 @@ export function deathCell(row: ScorecardRow): Cell {
 /** Names the faults of the table of designs, which all locks get, and counts the others. */
 function overlapCell(row: ScorecardRow): Cell {
   const cells = row.cells.filter((cell) => overlapTerms.includes(resultOf(row, cell).term) && !hadReplica(row, cell));
-  const named = events.flatMap(({ brief, cellOf: cellIn }) => (brief && cells.includes(cellIn(row)!) ? brief : []));
+  const named = events.flatMap((event) =>
+    cells.some((cell) => cell === event.cellOf(row)) ? (event.brief ?? []) : [],
+  );
   const others = cells.filter((cell) => eventOf(row, cell)?.brief === undefined).length;
   // A plain fault makes its special case redundant.
   const names = [...new Set(named)].filter((name) => !name.endsWith('*') || !named.includes(name.slice(0, -1)));
-  if (others > 0)
-    names.push(`${others} ${names.length > 0 ? 'more below' : others > 1 ? 'faults below' : 'fault below'}`);
+  if (others > 0) names.push(`${names.length > 0 ? `${others} more` : countOf(others, 'fault')} below`);
   if (names.length > 0) return { text: names.join(', ') };
   if (row.cells.every(isOpen)) return { text: 'not tested' };
   const untested = untestedOf(row).length;
   return { text: untested === 0 ? 'none seen' : `none seen, ${untested} untested` };
 }
 
-function metricCell(metric: string, unit: MetricUnit, { benchmark, underLoad }: ScorecardRow): Cell {
-  const figures = benchmark?.figures;
-  const limits = figures?.thresholds.filter((one) => one.metric === metric) ?? [];
+function plainValueOf(metric: string, { benchmark, underLoad }: ScorecardRow): number | null {
+  if (metric === 'failed') return (benchmark?.figures ?? underLoad)?.failedShare ?? null;
+  return metric === 'wait.p99' ? (benchmark?.figures?.p99Us ?? underLoad?.waitUs.p99 ?? null) : null;
+}
+
+function signOf(limit: ThresholdResult | undefined, isLowerBound: boolean): string {
+  if (limit?.isUpperBound) return '≤';
+  return isLowerBound || limit?.lowerPercentile !== undefined ? '≥' : '';
+}
+
+function metricCell(metric: string, unit: MetricUnit, row: ScorecardRow): Cell {
+  const { benchmark } = row;
+  const limits = benchmark?.figures?.thresholds.filter((one) => one.metric === metric) ?? [];
   const limit = limits.find(({ ok }) => !ok) ?? limits.at(0);
-  const plain = { 'wait.p99': figures?.p99Us ?? underLoad?.waitUs.p99, failed: (figures ?? underLoad)?.failedShare };
-  const isBound = limit?.lowerPercentile !== undefined || (metric === 'wait.p99' && figures?.isLowerBound === true);
-  const sign = limit?.isUpperBound ? '≤' : isBound ? '≥' : '';
-  const value = limit?.observed ?? plain[metric as keyof typeof plain] ?? null;
+  const sign = signOf(limit, metric === 'wait.p99' && benchmark?.figures?.isLowerBound === true);
+  const value = limit?.observed ?? plainValueOf(metric, row);
   const cell = numberCell(value, (one) => (one === null ? noFigure : sign + formatFigure(one, unit)));
   const isDoubtful =
     benchmark?.outcome === 'inconclusive' || (limit && (limit.isUnconfirmed || limit.observed === null));

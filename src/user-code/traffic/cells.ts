@@ -59,6 +59,9 @@ export function cellsOf(table: Table, layout: Layout, positions: number[]): Cell
   const zone = zoneColumn(table, layout);
   const all: Cells = { time: [], key: [], duration: [], wait: [], skipped: 0 };
   const unused = unusedOf(table, layout).map((column) => ({ column, watch: watchColumn(column, layout) }));
+  const hasGivenUp = (cells: Row['cells'], { index }: Column): boolean =>
+    isEmpty(cells[index] ?? '') ||
+    (isZero.test(cells[index]) && unused.some(({ column }) => reportsFailure(column, cells[column.index])));
   // This is thrown last, because a later row can show the true cause, such as a line for each acquire.
   let incomplete: BadCell | undefined;
   table.forEachRow(({ cells, from, hasBrokenQuotes }) => {
@@ -86,13 +89,7 @@ export function cellsOf(table: Table, layout: Layout, positions: number[]): Cell
     all.key.push(cellOf(key, 'key'));
     if (wait !== undefined) all.wait.push(cellOf(wait, 'wait'));
     if (duration === undefined) return;
-    const held = cells[duration.index] ?? '';
-    const hasFailed =
-      wait !== undefined &&
-      isZero.test(held) &&
-      unused.some(({ column }) => reportsFailure(column, cells[column.index]));
-    const hasGivenUp = hasFailed || (wait !== undefined && isEmpty(held));
-    all.duration.push(hasGivenUp ? '' : cellOf(duration, 'duration'));
+    all.duration.push(wait !== undefined && hasGivenUp(cells, duration) ? '' : cellOf(duration, 'duration'));
   });
   if (incomplete !== undefined) throw incomplete;
   if (positions.length === 0) throw new UnclearColumns('no line has the key together with the wait or the duration');

@@ -56,7 +56,7 @@ export function tableOfJsonLines(text: string): Table {
   const forEachRow = (visit: (row: Row) => void): void =>
     forEachLine(text, (fields, from, to) => {
       const cells: string[] = [];
-      forEachField(fields, '', (name, cell) => (cells[indexes.get(name)!] = cell));
+      forEachField(fields, '', (name, cell) => (cells[indexes.get(name) ?? columns.length] = cell));
       visit({ cells, from, to, hasBrokenQuotes: false });
     });
   const header = { cells: [...samples.keys()], from: 0, to: 0, hasBrokenQuotes: false };

@@ -42,7 +42,7 @@ function stageOf(cell: string): Stage | undefined {
     // A cell such as "acquired and released" describes a whole request.
     if (named.length > 1) return undefined;
     if (named.length === 0) continue;
-    const [word] = named[0][kind].exec(words)!;
+    const word = named[0][kind].exec(words)?.[0] ?? '';
     const others = words.replace(word, '').replace(/\b(lock|job)\b| /g, '');
     return { order: stages.indexOf(named[0]), word, subjects: kind === 'ofLocks' ? [kind, others] : [others] };
   }
@@ -91,7 +91,7 @@ export function refuseRepeatedRows(text: string, positions: readonly number[], t
     times.every((time, row) => row === 0 || time === times[row - 1] || time > times[row - 1] === sign > 0);
   // No time comes back in a sorted file, which saves a map of all rows.
   if (isSortedBy(1) || isSortedBy(-1)) return;
-  const lineOf = (row: number): string => /.*/.exec(text.slice(positions[row] ?? text.length))![0];
+  const lineOf = (row: number): string => text.slice(positions[row] ?? text.length).split('\n', 1)[0];
   const linesFrom = (row: number): string[] => Array.from({ length: repeatedRows }, (_, at) => lineOf(row + at));
   const firstRows = new Map<string, number>();
   times.forEach((time, row) => {
