@@ -20,10 +20,10 @@ export async function withLocksInPlace(args: Args, commands: readonly string[]):
   if (locks.length === 0) return args;
   if (['run', 'conform', 'calibrate'].includes(command))
     return { ...args, _: [command], strategy: locks.length === 1 ? locks[0] : locks };
-  // The scorecard judges the user's lock that comes first, and compares it with the others.
+  // The scorecard judges the user's first lock, and compares it with the others.
   if (command === 'scorecard' && words.length > 1) {
-    const own = isPath(words[0]) ? words.slice(0, 1) : [];
-    return { ...args, _: [command, ...own], strategy: locks.slice(own.length) };
+    const own = words.filter(isPath).slice(0, 1);
+    return { ...args, _: [command, ...own], strategy: locks.filter((lock) => !own.includes(lock)) };
   }
   const others = omit(args, 'strategy');
   if (command === 'compare' && args['against'] === undefined && args['candidate'] === undefined) {

@@ -1,10 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { silent } from '../base/observer.js';
+import { LockbenchError, type Plan } from '../contract/index.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import type { RawOptions } from '../plan/options.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { shippedAs } from '../scorecard/benchmark.js';
+import { benchmarkLocks, shippedAs } from '../scorecard/benchmark.js';
 import type { Args } from './args.js';
 import { parseArguments } from './parse.js';
 import { benchmarkPlanOf, writeCode } from './scorecard-options.js';
@@ -34,6 +36,7 @@ it('plans a benchmark for a file or a threshold, and simulates any other load', 
 
 it.each([
   [{ rate: '50', threshold: 'outage<1s' }, /cannot check outage<1s, because its fault tests use short timers/],
+  [{ rate: '50', threshold: 'single:failed<1%' }, /holds all locks to the same limits/],
   [{ threshold: 'failed<1%' }, /--threshold applies to a load/],
   [{ rate: '50', duration: '5s' }, /--duration needs --load FILE or --threshold/],
   [{ rate: 'max', threshold: 'failed<1%' }, /expected one number/],
@@ -41,6 +44,7 @@ it.each([
 
 it("always tests single beside a user's lock", async () => {
   expect(await planOf({ strategy: 'redlock' }, lock)).toMatchObject({ strategies: [lock, 'redlock', 'single'] });
+  expect(await planOf({ strategy: ['redlock', lock] })).toMatchObject({ strategies: [lock, 'redlock', 'single'] });
   expect(await planOf({ strategy: 'redlock' })).toMatchObject({ strategies: ['redlock'] });
 });
 
@@ -70,6 +74,16 @@ describe('the lock that is measured', async () => {
     expect(await shipped('etcd')).toMatchObject({ persistence: 'always' });
   });
 
+  it('has fsync if its fault tests have it, and is inconclusive if its run fails', async () => {
+    const refuse = ({ persistence }: Plan) =>
+      Promise.reject(new LockbenchError('BAD_ARGUMENT', `fsync ${persistence}`));
+    const options = { ...tools, writeCode: () => Promise.resolve(null) };
+    const results = await benchmarkLocks(['single', 'etcd'], resolve({ strategy: 'single' }), options, silent, refuse);
+    expect([...results.values()]).toEqual(
+      ['none', 'always'].map((fsync) => ({ outcome: 'inconclusive', why: `fsync ${fsync}` })),
+    );
+  });
+
   it("is the user's with its own retries", async () => {
     expect((await shipped(lock)).lock.retry).toMatchObject({ ...retry, onlyIfSingleAttempt: true });
   });
@@ -81,6 +95,7 @@ it.each([
     ['scorecard', './a.mjs'],
     ['single-fair', 'redlock@nodes=3'],
   ],
+  [['single', './a.mjs'], ['scorecard', './a.mjs'], ['single']],
   [['single', 'redlock'], ['scorecard'], ['single', 'redlock']],
 ])('takes the locks %j as arguments', async (words, _, strategy) => {
   expect(await parseArguments(['scorecard', ...words], ['scorecard'])).toMatchObject({ _, strategy });

@@ -53,6 +53,13 @@ export function benchmarkOptionsOf(given: RawOptions, hasFile: boolean): RawOpti
 export function benchmarkPlanOf(options: RawOptions, resolve: (options: RawOptions) => Plan): Plan {
   const jobs = resolve({ ...omit(options, 'threshold'), strategy: 'single', ttl: '24h' });
   const plan = resolve({ ...options, retry: shippedRetry, ttl: `${Math.max(defaultTtlMs, ttlFor(jobs))}ms` });
+  const ofOneLock = plan.thresholds.find(({ strategy }) => strategy !== null);
+  if (ofOneLock !== undefined)
+    throw new LockbenchError(
+      'BAD_ARGUMENT',
+      `a scorecard holds all locks to the same limits, but ${ofOneLock.text} is only for ${ofOneLock.strategy}`,
+      'Remove the name of the lock from the threshold.',
+    );
   const outage = plan.thresholds.find(({ metric }) => metric.startsWith('outage'));
   if (outage === undefined) return plan;
   throw new LockbenchError(

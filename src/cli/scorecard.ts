@@ -182,8 +182,9 @@ function strategiesOf(file: string | undefined, given: RawOptions): readonly str
   const own = file === undefined || settings.length === 0 ? file : `${file}@${settings.join(',')}`;
   const others = chosen === undefined ? null : parseStrategies([chosen].flat().map(String)).map(strategyText);
   const locks = own === undefined ? others : [own, ...(others ?? ['single', 'etcd'])];
-  // A user's lock is always compared with `single`.
-  return locks?.some(isOwn) && !locks.includes('single') ? [...locks, 'single'] : locks;
+  if (!locks?.some(isOwn)) return locks;
+  // The verdict is about the first row, and a user's lock is always compared with `single`.
+  return [...new Set([...locks.filter(isOwn), ...locks, 'single'])];
 }
 
 /** Returns all installed locks, the common ones first. The order breaks ties when the fastest lock is recommended. */

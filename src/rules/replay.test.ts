@@ -67,7 +67,8 @@ describe('the part', () => {
   it('has the recorded waits of its own requests', () => {
     const waits = { waitsMs: Float64Array.of(900, 40, 10, 30, 20, 900), gaveUp: Uint8Array.of(1, 1, 0, 0, 1, 1) };
     const { replay } = chooseReplay({ ...long, traffic: { ...long.traffic, ...waits } });
-    expect(replay.recorded).toEqual({ waitMs: { mean: 25, p50: 20, p90: 40, p99: 40, max: 40 }, gaveUp: 2 });
+    const waitMs = { mean: 25, p50: 20, p90: 40, p99: 40, max: 40 };
+    expect(replay.recorded).toEqual({ waitMs, curveMs: [], gaveUp: 2 });
     expect(replayLines({ ...replay, moment: 'released' }).slice(1)).toEqual([
       'each request starts at the time of its release, minus its duration and its wait',
       expect.stringMatching(/^2 requests gave up in the recording/),

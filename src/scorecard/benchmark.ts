@@ -110,6 +110,7 @@ export async function benchmarkLocks(
   plan: Plan,
   options: Options,
   observer: Observer,
+  benchmark = runBenchmark,
 ): Promise<ReadonlyMap<string, BenchmarkResult>> {
   const { out, signal, lockTests } = options;
   const results = new Map<string, BenchmarkResult>();
@@ -126,7 +127,7 @@ export async function benchmarkLocks(
     const folderName = persistence === 'always' ? 'load-fsync' : 'load';
     try {
       const settings = { out, signal, lockTests, folderName, searches: false };
-      const result = signal.aborted ? null : await runBenchmark({ ...plan, persistence, strategies: locks }, settings);
+      const result = signal.aborted ? null : await benchmark({ ...plan, persistence, strategies: locks }, settings);
       for (const [strategy, { lock, code }] of group) {
         const run = result?.runs.find((one) => one.strategy === lock.label);
         if (result === null || run === undefined)

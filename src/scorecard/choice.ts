@@ -49,10 +49,12 @@ export function needsSynchronousReplicas(row: ScorecardRow): boolean {
 const clearFactor = 10;
 const clearUs = 5_000;
 
-/** Returns the locks that are not clearly slower than the fastest one. */
+/** Returns the locks that are not clearly slower than the fastest one, under recorded traffic if there is any. */
 function fastestOf(rows: readonly ScorecardRow[]): readonly ScorecardRow[] {
-  const fastestUs = Math.min(...rows.map(({ freeLockUs }) => freeLockUs!));
-  return rows.filter(({ freeLockUs }) => freeLockUs! <= fastestUs * clearFactor || freeLockUs! <= fastestUs + clearUs);
+  const waitUsOf = ({ benchmark, freeLockUs }: ScorecardRow): number =>
+    benchmark === undefined ? freeLockUs! : (benchmark.figures?.p99Us ?? Infinity);
+  const fastestUs = Math.min(...rows.map(waitUsOf));
+  return rows.filter((row) => waitUsOf(row) <= Math.max(fastestUs * clearFactor, fastestUs + clearUs));
 }
 
 /** lockbench does not recommend a user's lock that has one of these warnings. */

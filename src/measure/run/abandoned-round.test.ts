@@ -3,14 +3,18 @@ import { yieldTurn } from '../../base/clock.js';
 import { silent, type Tick } from '../../base/observer.js';
 import { bench, makeTempFolder, removeTempFolders } from '../../cli/testing.js';
 import type { Plan, Result, RunResult, Verdict } from '../../contract/index.js';
+import { passed } from '../../reports/benchmark/testing.js';
 import { readRounds } from '../../stored/round.js';
 import { Batches } from '../sweeps/batch.js';
 import { runBenchmark, testAdapters } from './benchmark.js';
+import { roundSpecOf } from './by-turns.js';
 import { CpuWatch } from './cpu-watch.js';
+import { summaryOf } from './evaluated.testing.js';
 import { allRoundsOf, noRounds, withRound, type EvaluatedRound } from './lock-rounds.js';
 import { RunClock } from './run-clock.js';
 import type { InLongRound } from './run-options.js';
 import { scriptedPlan } from './scripted.testing.js';
+import type { WorkerSet } from './worker-set.js';
 
 afterAll(removeTempFolders);
 
@@ -103,6 +107,25 @@ it('lets the settings of a sweep go on one at a time after their round is abando
   expect(events.join()).toMatch(/^all 2 runs: 0.5,--keys (.): 0.75,ended,--keys (?!\1).: 1,ended$/);
 });
 
+it('repeats a round with other keys, because the abandoned one may have left locks behind', () => {
+  const store = { where: '', historyFolder: () => '' };
+  const locks = [{ strategy: oneLock.strategies[0], keyPrefix: 'a:' }];
+  const set = {
+    plan: oneLock,
+    repeat: 1,
+    index: 0,
+    phases: oneLock.measurements,
+    clock: new RunClock(oneLock),
+    observer: silent,
+    store,
+    workers: [],
+    locks,
+  };
+  const prefixOf = (isRetry: boolean): string =>
+    roundSpecOf({ ...set, isRetry } as unknown as WorkerSet, oneLock.measurements[0], 0, 0).plan.keyPrefix;
+  expect(prefixOf(true)).not.toBe(prefixOf(false));
+});
+
 it('ignores the other verdicts of an abandoned round', () => {
   const verdicts = [
     { check: 'assumptions', verdict: 'fail', claimed: true },
@@ -110,6 +133,12 @@ it('ignores the other verdicts of an abandoned round', () => {
   ] as Verdict[];
   const abandoned = { round: { sharing: 'abandoned' }, verdicts } as unknown as EvaluatedRound;
   expect(allRoundsOf(withRound(noRounds, abandoned))).toEqual([]);
+});
+
+it('counts the harm of an abandoned round', () => {
+  const overlap = { ...passed('mutual-exclusion'), verdict: 'fail', violations: 1 } as const;
+  const shared = { sharing: 'abandoned', evaluated: { harm: 2, verdicts: [overlap] } } as const;
+  expect(summaryOf([shared, { evaluated: { harm: 1 } }]).harm).toMatchObject({ count: 3 });
 });
 
 it('counts the repeated rounds in the progress', () => {

@@ -1,5 +1,6 @@
 /** Watches the CPU while several locks share a round, because on busy cores they slow each other. */
 import { availableParallelism, cpus } from 'node:os';
+import { nowMs } from '../../base/clock.js';
 import { sum } from '../../base/sum.js';
 import { processTreeCpuNs } from '../../base/thread-times.js';
 import type { TimeRange } from '../../base/time-range.js';
@@ -30,7 +31,7 @@ export class CpuWatch {
 
   constructor(private readonly read = readCpu) {}
 
-  look(atMs: number): void {
+  look(atMs = nowMs()): void {
     const before = this.#last;
     if (before !== null && atMs < before.atMs + sampleMs) return;
     const now = (this.#last = { ...this.read(), atMs });

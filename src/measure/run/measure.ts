@@ -173,7 +173,7 @@ async function watchClients({ spec, shared, workerPool, watcher, failover }: Rou
     if (nowNs() >= window[windowIndex.openNs]) {
       begin ??= sampleUsage(servers.families);
       connections.look(nowNs());
-      spec.cpuWatch?.look(nowNs() / 1e6);
+      spec.cpuWatch?.look();
     }
     watcher.look();
     leader?.look(nowNs(), total(liveIndex.grantsInWindow), hasWaiters(shared));

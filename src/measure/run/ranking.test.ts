@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Measurement, RunResult } from '../../contract/index.js';
-import { control, failing, freeKey, latency, round, run } from '../../reports/benchmark/testing.js';
+import { control, failing, freeKey, latency, recordedReplay, round, run } from '../../reports/benchmark/testing.js';
 import { comparisonsOf, tailComparisonsOf } from './ranking.js';
 
 const free: Measurement = { name: 'free', windows: 1, generations: 6, windowMs: 125, settings: {} };
@@ -91,6 +91,18 @@ it('compares the p99 round by round, without the locks whose slow requests faile
   expect(found[0].ratio!.estimate).toBeCloseTo(4);
   // Equal ratios leave only the assumed deviation between workers, times Student's t for three rounds.
   expect(found[0].ratio!.high).toBeCloseTo(4 * Math.exp(0.08 * 4.303));
+});
+
+it('compares the p99 of a replay block by block, because it has one round', () => {
+  const replayed = (name: string, p99: number): RunResult => {
+    const waitUs = { mean: 1, p50: 1, p90: 1, p99, max: p99 };
+    const blocks = Array.from({ length: 10 }, () => ({ throughputHz: 9, requests: 200, failed: 0, waitUs }));
+    const one = run(name, { waitUs: latency(1, p99, 2000), replay: recordedReplay });
+    return { ...one, repeats: [{ ...one.repeats[0], blocks }] };
+  };
+  const runs = [replayed('short', 100), replayed('long', 400)];
+  const [{ ratio }] = tailComparisonsOf(runs, [measurement('chosen', 1)], ({ waitUs }) => [waitUs.p99!]);
+  expect(ratio!.low).toBeGreaterThan(2);
 });
 
 it.each([

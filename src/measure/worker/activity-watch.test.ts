@@ -7,7 +7,7 @@ import { numbered } from '../../base/placeholders.js';
 import type { BackendName } from '../../contract/index.js';
 import { request } from '../../verify/virtual-time/resp.js';
 import { controlIndex, windowIndex } from '../record/shared.js';
-import { ActivityWatch } from './activity-watch.js';
+import { ActivityWatch, mayPauseIn } from './activity-watch.js';
 import { noteScripts } from '../../backends/shared/exchange-text.js';
 import { Exchanges } from '../../backends/shared/exchanges.js';
 
@@ -235,4 +235,13 @@ describe('the traffic that a worker reports', () => {
     }
     expect(commandsOf(worker).includes('GET marked → nil')).toBe(isKept);
   });
+});
+
+it('may pause only in an uncontended round without a fault', () => {
+  const rounds = [
+    { measurement: 'free' },
+    { measurement: 'free', endsDuringFault: true },
+    { measurement: 'hot' },
+  ] as const;
+  expect(rounds.map(mayPauseIn)).toEqual([true, false, false]);
 });

@@ -33,7 +33,7 @@ import { randomOf, realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
 import type { CallMix } from '../calls/mix.js';
 import { backendsOfApp } from '../../rules/subject.js';
-import { ActivityWatch } from './activity-watch.js';
+import { ActivityWatch, mayPauseIn } from './activity-watch.js';
 import { Reconnects } from './reconnects.js';
 
 const connectTimeoutMs = 1000;
@@ -132,12 +132,14 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
       (opened.meter.commands > 0 && opened.isUp() && failures().length === 0),
     hasLostServersSince: (ns) => traffic?.hasLostServersSince(ns, layoutOf(strategy) === 'quorum') ?? false,
     useFirstServer: () => opened.useFirstServer?.(),
-    watchActivity({ shared, measurement, endsDuringFault, plan: { keyPrefix, ttlMs, waitMs } }) {
+    watchActivity(task) {
+      const { shared, measurement } = task;
+      const { keyPrefix, ttlMs, waitMs } = task.plan;
       // Without commands to follow, a watch would only slow down the uncontended phase.
       if (traffic === null && measurement === 'free') return undefined;
       const control = controlOf(shared);
       if (activity?.keyPrefix !== keyPrefix) activity = new ActivityWatch(control, keyPrefix, traffic, [ttlMs, waitMs]);
-      activity.nextRound(control, measurement === 'free' && endsDuringFault !== true);
+      activity.nextRound(control, mayPauseIn(task));
       if (traffic !== null) traffic.observer = activity;
       return activity;
     },

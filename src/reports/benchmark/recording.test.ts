@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Replay } from '../../contract/index.js';
 import { mainTables } from './lock-page.js';
+import { runPage } from './page.js';
 import { freeKey, recordedReplay, result, round, run } from './testing.js';
 
 function lastRowOf(...replays: Replay[]): string[] {
@@ -41,4 +42,9 @@ it('keeps the recording with the replay, below an uncontended phase', () => {
     ['lock', true],
     ['recorded', true],
   ]);
+});
+
+it('gives its curve to the latency chart', () => {
+  const replay = { ...recordedReplay, recorded: { ...recordedReplay.recorded!, curveMs: [1, 20] } };
+  expect(runPage(result([run('a', { replay })])).recordedWaitsMs).toEqual([1, 20]);
 });

@@ -121,7 +121,7 @@ describe('the recommendation', () => {
     const alternatives = (...rows: ScorecardRow[]) => duplicateWork(...rows).filter((line) => line.startsWith('or |'));
     expect(alternatives(row('a'), ...others)).toEqual([expect.stringMatching(/^or \| b, c or d,/)]);
     const own = { ...others[0], servers: 1, lockTest: cleanSearch };
-    expect([alternatives(...others), alternatives(row('a'), own)]).toEqual([[], []]);
+    expect([alternatives(...others), alternatives(row('a'), own)]).toEqual([[], ['or | keep b']]);
   });
 
   it('lets synchronous replicas mitigate only a promotion, and names the faults without a result', () => {

@@ -56,7 +56,7 @@ function untestedLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
 }
 
 function duplicateWorkLines(rows: readonly ScorecardRow[]): readonly LabelledLine[] {
-  const { simplest, fast, survivors } = choose(rows);
+  const { simplest, kept, fast, survivors } = choose(rows);
   if (simplest === undefined) return [{ label: 'use', text: 'none of these locks' }];
   const lines: LabelledLine[] = [
     { label: 'use', text: `${named([simplest])}: ${aboutLock(simplest)}` },
@@ -65,6 +65,7 @@ function duplicateWorkLines(rows: readonly ScorecardRow[]): readonly LabelledLin
       rows.filter((row) => !fast.includes(row)),
     ),
   ];
+  if (kept !== undefined && kept !== simplest) lines.push({ label: 'or', text: `keep ${kept.strategy}` });
   const others = survivors.slice(0, mostNamed);
   if (others.length > 0 && !survivors.includes(simplest))
     lines.push({ label: 'or', text: `${named(others)}, to survive the loss of a server` });

@@ -41,6 +41,7 @@ function overlapCell(row: ScorecardRow): Cell {
   const others = cells.filter((cell) => eventOf(row, cell)?.brief === undefined).length;
   // A plain fault makes its special case redundant.
   const names = [...new Set(named)].filter((name) => !name.endsWith('*') || !named.includes(name.slice(0, -1)));
+  if (row.benchmark?.outcome === 'unsafe') names.unshift('your load');
   if (others > 0) names.push(`${names.length > 0 ? `${others} more` : countOf(others, 'fault')} below`);
   if (names.length > 0) return { text: names.join(', ') };
   if (row.cells.every(isOpen)) return { text: 'not tested' };
@@ -68,7 +69,8 @@ function metricCell(metric: string, unit: MetricUnit, row: ScorecardRow): Cell {
   const isDoubtful =
     benchmark?.outcome === 'inconclusive' || (limit && (limit.isUnconfirmed || limit.observed === null));
   if (isDoubtful) return { ...cell, text: `? ${cell.text}`, level: 'warning' };
-  if (limit === undefined) return cell;
+  // An unsafe lock may be fast only because it does not wait.
+  if (limit === undefined || benchmark?.outcome === 'unsafe') return cell;
   return limit.ok
     ? { ...cell, text: `✓ ${cell.text}`, isGood: true }
     : { ...cell, text: `✗ ${cell.text}`, level: 'violation' };

@@ -111,6 +111,7 @@ describe('with thresholds', () => {
     [5, /^FAIL {2}ours was unsafe under your load/, ours({ benchmark: { outcome: 'unsafe' } }), ...designs],
     [4, /^FAIL {2}ours misses .* No suitable lock meets your limit/, ours(waits(300)), single(waits(300))],
     [0, /^PASS {2}Use redlock: it meets your limit on 5 servers\. None/, single(waits(300)), redlock(waits(9))],
+    [0, /To survive that, use redlock/, single(waits(9)), failover(waits(9)), redlock(waits(9))],
     [0, /^PASS {2}Use single:.* this run found no such lock that meets/, single(waits(9)), redlock(invalid)],
     [4, /^FAIL {2}No suitable lock/, single({ ...waits(9), hasMistake: true }, 'setnx'), single(waits(300))],
     [4, /^FAIL {2}No suitable lock/, single(invalid), redlock(waits(300))],
@@ -125,6 +126,13 @@ describe('with thresholds', () => {
     expect(exitCodeOf({ rows, benchmark } as unknown as Scorecard, true)).toBe(0);
     expect(exitCodeOf({ rows: [ours(waits(300)), single(waits(9))], benchmark } as unknown as Scorecard, false)).toBe(
       4,
+    );
+  });
+
+  it('passes no limit of a lock that was unsafe', () => {
+    const unsafe = single({ benchmark: { ...waits(9).benchmark, outcome: 'unsafe' } });
+    expect(screenOf([unsafe]).lines[0]).toBe(
+      'single | 1 | 9.00ms | 0 % | stays down | your load, empty restart, clock jump',
     );
   });
 
@@ -151,6 +159,14 @@ describe('without thresholds', () => {
     [/^None of these locks can be recommended\. None of these locks protects/, single({ hasMistake: true }, 'setnx')],
     [/You can keep ours.* stops if its server dies\. Surviving that takes several servers/, ours(), single()],
   ])('says %s', (text, ...rows) => expect(screenOf(rows, {}).top.join(' ')).toMatch(text));
+
+  it('passes over a lock that is far slower under recorded traffic', () => {
+    const measured = (ms: number): More => ({ benchmark: { ...waits(ms).benchmark, outcome: 'measured' } });
+    const { top } = screenOf([single(measured(2000)), redlock(measured(90))], {
+      benchmark: { ...load, thresholds: [] },
+    });
+    expect(top[0]).toMatch(/use redlock/);
+  });
 
   it('has columns for a load only if there is one, and says what is untested', () => {
     expect(screenOf([fenced], {}).lines).toEqual([

@@ -177,12 +177,12 @@ export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
   const shown = simulated.filter((run) => run === firstBuggy || bugsOf(run).length === 0);
   const found = withDiagnostics(shown, []);
   // All settings usually have the same warnings too.
-  const isRepeated = (block: Block, at: number): boolean =>
-    block.kind === 'diagnostic' &&
-    found.findIndex((one) => one.kind === 'diagnostic' && one.summary === block.summary) < at;
-  const diagnostics = found
-    .filter((block, at) => !isRepeated(block, at))
-    .map((block) => (block.kind === 'lines' ? { ...block, isDetail: true } : block));
+  const diagnostics = found.flatMap((block): Block[] => {
+    if (block.kind !== 'diagnostic') return [block.kind === 'lines' ? { ...block, isDetail: true } : block];
+    const same = found.filter((one) => one.kind === 'diagnostic' && one.summary === block.summary);
+    if (same[0] !== block) return [];
+    return [same.length === 1 ? block : { ...block, subject: countOf(same.length, 'setting') }];
+  });
   const missing = sweep.runs.filter(({ result }) => result === null).length;
   const conclusions = [
     ...answerOf(all),

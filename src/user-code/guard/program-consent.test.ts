@@ -86,3 +86,16 @@ it.each([
 ])('%j is harmless: %s', (command, expected) => {
   expect(isHarmless(command)).toBe(expected);
 });
+
+it('does not take an interval for the setup that has started it', async () => {
+  const project = new Project('old', 'of-setup');
+  await project.run(
+    `const remove = (name) => { try { cp.execSync('rm ' + name); } catch {} };
+    export const setup = () => new Promise((go) => {
+      setTimeout(remove, 1, 'of-setup');
+      setInterval(function () { clearInterval(this); remove('old'); go(); }, 5);
+    });`,
+    { before: refusing, after: "await runAs('setup', app.setup);" },
+  );
+  expect(project.files()).toEqual({ old: 'old' });
+});
