@@ -69,10 +69,10 @@ export function hasPhase({ name, settings: { ttlMs = 0 } }: Measurement, lock: P
   return name !== 'late' || leaseMsOf(lock, ttlMs) <= ttlMs;
 }
 
-/** Returns the settings of a warm-up round, in which each client acquires its own key at full speed. */
+/** Returns the settings of a warm-up round, in which each client acquires its own key at full speed, without faults. */
 export function warmupPlanOf(plan: Plan, lock: LockLimits, durationMs: number): RoundPlan {
   const first = omit(roundPlanOf(plan, plan.measurements[0].name, lock), 'holdSpread', 'rampToHz', 'replay');
-  return { ...first, ...freeKeySettings(plan), ...closedLoop, warmupMs: 0, durationMs };
+  return { ...first, ...freeKeySettings(plan), ...closedLoop, faults: [], warmupMs: 0, durationMs };
 }
 
 export const workerPlanOf = (plan: RoundPlan): WorkerPlan => omit(plan, ...ofMainProcess);

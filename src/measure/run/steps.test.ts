@@ -24,6 +24,13 @@ it('numbers the sets of workers across repetitions', () => {
   expect([setOf(1, 0), setOf(1, 2), setOf(2, 0), setOf(3, 1)]).toEqual([0, 2, 3, 7]);
 });
 
+it('injects no fault into a warm-up, which would leave the servers changed for the measured round', () => {
+  const faulty = resolvePlan({ strategy: 'failover', fault: 'failover@0ms,how=planned' }, catalogue, 1);
+  const [lock] = faulty.strategies;
+  const rounds = [warmupPlanOf(faulty, lock, 50), roundPlanOf(faulty, 'chosen', lock)];
+  expect(rounds.map(({ faults }) => faults.length)).toEqual([0, 1]);
+});
+
 it('gives a round and a worker only their part of the plan', () => {
   const ramp = resolvePlan(
     { strategy: 'single', rate: '10..20', hold: '1ms..3ms', threshold: 'errors==0' },
