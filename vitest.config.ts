@@ -7,6 +7,7 @@ import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/nod
 const filter = process.argv.find((argument) => argument.startsWith('--tags-filter='))?.split('=')[1] ?? '';
 const hasNamePattern = process.argv.some((argument) => /^(-t|--testNamePattern)\b/.test(argument));
 const isQuick = process.argv.includes('--project=quick');
+const mockEngine = 'dist/src/servers/container-networks.redis.test.js';
 
 /** Shortens a long message to one line. Keeps the start and the end. */
 function shortened(message = 'unknown reason'): string {
@@ -122,7 +123,12 @@ export default defineConfig({
         extends: true,
         test: { name: 'quick', include: [`dist/**/!(*.@(${needs}|virtual|timed)).test.js`], isolate: false },
       },
-      { extends: true, test: { name: 'servers', include: [`dist/**/*.@(${needs}).test.js`], isolate: false } },
+      {
+        extends: true,
+        test: { name: 'servers', include: [`dist/**/*.@(${needs}).test.js`], exclude: [mockEngine], isolate: false },
+      },
+      // testcontainers keeps its first Docker engine for the life of a process, so a mock needs a process of its own.
+      { extends: true, test: { name: 'mock engine', include: [mockEngine], isolate: true } },
       // Each of these files gets its own process, because fake timers would also affect leftovers of other tests.
       { extends: true, test: { name: 'virtual time', include: ['dist/**/*.virtual.test.js'], isolate: true } },
       // These measure real time, so they run last, and one at a time.
