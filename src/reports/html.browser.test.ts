@@ -21,6 +21,8 @@ import {
   run,
   series,
 } from './benchmark/testing.js';
+import { againstPage } from './comparison/against-page.js';
+import { changed, compared, version } from './comparison/against.testing.js';
 import html from './html.js';
 import { findChromium, openBrowser } from './html/browser.testing.js';
 import { cell as faultCell, pageOf as scorecardOf, row as scorecardRow } from './scorecard/cards.testing.js';
@@ -308,6 +310,36 @@ describe('the HTML report in a browser', () => {
     await matrix.locator('button.cell').first().click();
     for (const key of ['Tab', 'Tab', 'Shift+Tab']) await tab.keyboard.press(key);
     expect(await tab.locator(':popover-open :focus').innerText()).toBe('Close');
+  });
+
+  it('shows the recorded traffic on the first screen of a comparison, and breaks no word on a phone', async () => {
+    const counted = version({ 'replay.wait.p99': [211_000] });
+    const traffic = { replay: recordedReplay, benchmark: '' };
+    const page = againstPage(changed({ traffic }, {}, compared(counted, counted)));
+    const wide = await openPage(page, { viewport: { width: 1280, height: 800 } });
+    expect((await wide.getByText('211ms').first().boundingBox())!.y).toBeLessThan(780);
+    const brokenWords = `[...document.querySelectorAll('th, td')].flatMap((cell) => {
+      const [walker, words] = [document.createTreeWalker(cell, NodeFilter.SHOW_TEXT), []];
+      while (walker.nextNode())
+        for (const { 0: word, index } of walker.currentNode.data.matchAll(/\\w+/g)) {
+          const range = new Range();
+          range.setStart(walker.currentNode, index);
+          range.setEnd(walker.currentNode, index + word.length);
+          if (range.getClientRects().length > 1) words.push(word);
+        }
+      return words;
+    })`;
+    expect(await (await openPage(page, phone)).evaluate(brokenWords)).toEqual([]);
+  });
+
+  it('keeps the units of the values of a sweep on a phone', async () => {
+    const ttl = ['1s', '1100ms', '1200ms', '1300ms', '1400ms', '1500ms', '1600ms', '1700ms'];
+    const tab = await open(
+      sweepOf({ ttl }, () => [run('single')]),
+      phone,
+    );
+    const labels = await tab.locator('svg.narrow').first().locator('text.x-label').allTextContents();
+    expect(labels).toEqual(['1s', '1200ms', '1400ms', '1600ms']);
   });
 
   it('shows everything without scripts', async () => {

@@ -51,15 +51,15 @@ export function againstGroups(report: LockReport): readonly ChangeGroup[] {
   const { exact, partial } = document;
   const thresholds = thresholdGroup(ofKind(report.checks, 'threshold'));
   if (document.isIdentical) return [thresholds];
-  if (exact.baseline === null) return [bugsOf(report), costGroup(report), ...replayGroups(report), thresholds];
+  if (exact.baseline === null) return [bugsOf(report), ...replayGroups(report), costGroup(report), thresholds];
   const measured = (heading: string, rows: readonly ChangeRow[]): ChangeGroup =>
     rows.length > 0
       ? { heading, rows }
       : emptyGroup(heading, partial ? 'inconclusive' : 'skipped', whySkipped(document));
   return [
     bugsOf(report),
-    costGroup(report),
     ...replayGroups(report),
+    costGroup(report),
     { heading: 'Scaling (only the metrics that changed)', rows: rowsOf(report, 'growth') },
     thresholds,
     measured('Probed on a real server', rowsOf(report, 'probe', 'parallel keys')),

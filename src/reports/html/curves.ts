@@ -148,8 +148,9 @@ export function trendChart({ title, unit, xAxis, curves }: Trend, size: ChartSiz
       {
         labels: ticks.flatMap((tick, at) => {
           const letters = { wide: 80, half: 60, narrow: 40 }[layout.name];
+          const longest = isLoad ? 0 : Math.max(...xAxis.map(({ length }) => length));
           // With many labels, every second or third one stays readable.
-          const every = isLoad ? 1 : Math.ceil((Math.min(9, xAxis[0].length + 1) * xAxis.length) / letters);
+          const every = isLoad ? 1 : Math.ceil((Math.min(9, longest + 1) * xAxis.length) / letters);
           const text = isLoad ? formatCount(tick) : shortened(xAxis[at], (every * letters) / xAxis.length);
           return at % every === 0 ? { x: shareOf(tick), text } : [];
         }),

@@ -40,7 +40,10 @@ export function forBothLayouts(
 }
 
 export function shortened(label: string, limit: number): string {
-  return label.length <= limit ? label : `${label.slice(0, limit - 1)}…`;
+  if (label.length <= limit) return label;
+  // The end stays, because it has the unit of a value, or the options of a lock.
+  const endLength = Math.floor(limit / 3);
+  return `${label.slice(0, limit - 1 - endLength)}…${label.slice(label.length - endLength)}`;
 }
 
 export function pathOf(points: readonly Point[]): string {
