@@ -7,7 +7,8 @@ import { numbered } from '../../base/placeholders.js';
 import type { BackendName } from '../../contract/index.js';
 import { request } from '../../verify/virtual-time/resp.js';
 import { controlIndex, windowIndex } from '../record/shared.js';
-import { ActivityWatch, mayPauseIn } from './activity-watch.js';
+import { ActivityWatch } from './activity-watch.js';
+import { mayPauseIn } from './protocol.js';
 import { noteScripts } from '../../backends/shared/exchange-text.js';
 import { Exchanges } from '../../backends/shared/exchanges.js';
 

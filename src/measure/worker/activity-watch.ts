@@ -22,7 +22,6 @@ import { textOf } from './error-log.js';
 import { exchangeTexts, scriptNames } from '../../backends/shared/exchange-text.js';
 import type { Exchange, ExchangeObserver } from '../../backends/shared/exchanges.js';
 import type { LockTraffic } from '../../backends/lock-traffic.js';
-import type { WorkerTask } from './protocol.js';
 import { TrafficLog, type Step, type TrafficEvent } from './traffic-log.js';
 
 /** A client whose attempts fail counts as waiting only if its current attempt has taken this many ms. */
@@ -228,9 +227,3 @@ export class ActivityWatch implements ExchangeObserver {
     return { command: shown(command), reply: shown(reply) };
   }
 }
-
-/** Only an uncontended round without faults needs no log of all its commands. */
-export const mayPauseIn = ({
-  measurement,
-  endsDuringFault,
-}: Pick<WorkerTask, 'measurement' | 'endsDuringFault'>): boolean => measurement === 'free' && endsDuringFault !== true;

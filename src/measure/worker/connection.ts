@@ -28,12 +28,12 @@ import { currentErrors } from './error-log.js';
 import { logInto } from './lock-log.js';
 import { LockTraffic } from '../../backends/lock-traffic.js';
 import { TraceRecorder } from './trace-recorder.js';
-import type { WorkerReport, WorkerTask } from './protocol.js';
+import { mayPauseIn, type WorkerReport, type WorkerTask } from './protocol.js';
 import { randomOf, realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
 import type { CallMix } from '../calls/mix.js';
 import { backendsOfApp } from '../../rules/subject.js';
-import { ActivityWatch, mayPauseIn } from './activity-watch.js';
+import { ActivityWatch } from './activity-watch.js';
 import { Reconnects } from './reconnects.js';
 
 const connectTimeoutMs = 1000;

@@ -245,3 +245,9 @@ export function blockThread(ms: number): void {
 }
 
 export type TripCounts = Partial<Pick<FreeKey, 'acquireWaits' | 'releaseWaits' | 'acquireRoundTrips'>>;
+
+/** Only an uncontended round without faults needs no log of all its commands. */
+export const mayPauseIn = ({
+  measurement,
+  endsDuringFault,
+}: Pick<WorkerTask, 'measurement' | 'endsDuringFault'>): boolean => measurement === 'free' && endsDuringFault !== true;
