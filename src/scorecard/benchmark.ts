@@ -35,7 +35,7 @@ export interface BenchmarkResult {
     readonly thresholds: readonly ThresholdResult[];
     /** The reasons to doubt the figures. */
     readonly warnings: readonly string[];
-    /** Who decides how long a request waits: the user's lock, the generated lock, or lockbench's retries. */
+    /** The code that sets the wait limit: the user's lock, the generated lock, or lockbench's retries. */
     readonly waiter: 'own' | 'generated' | 'lockbench';
   };
   /** The command that writes the code that has run. Missing if the lock has run itself. */
