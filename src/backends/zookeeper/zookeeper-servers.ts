@@ -60,10 +60,12 @@ export const zookeeperServers: BackendServers = {
   },
   settle: awaitAllServing,
   async leadFromFirst(fleet, peers) {
-    // The first server has the highest number, so it wins an election that begins while all servers are running.
+    // The server with the latest transaction wins an election. Among equal servers, the first has the highest number.
     for (let elections = 0; fleet.members.length > 1 && (await fleet.leader()) !== 0; elections += 1) {
       if (elections === mostElections)
         throw new LockbenchError('SERVER_FAILED', `the ZooKeeper in zone 1 won none of ${mostElections} elections`);
+      // A new leader is ahead of its followers until the next write, and would win again. Opening a session is a write.
+      await fleet.call(fleet.members[0], 'TIMEOUT', 1000);
       await peers.reset();
       await delay(resignMs);
       await awaitAllServing(fleet);

@@ -10,6 +10,10 @@ import { noZookeeper, findZookeeper } from './zookeeper-jars.js';
 import { runsZookeeper, skipped, zookeeper } from './zookeeper.testing.js';
 import { adviceHere } from '../../servers/advice.testing.js';
 import { freeAddress } from '../../servers/free-port.js';
+import { PeerProxies } from '../../faults/shared/peer-proxies.js';
+import type { BackendServers } from '../../servers/backend-servers.js';
+import { keyPrefix } from '../../servers/private.testing.js';
+import { ProcessHost } from '../../servers/process-host.js';
 import { rolesOf } from '../../servers/roles.js';
 import { startServer } from '../../servers/server-process.js';
 import { zookeeperServers } from './zookeeper-servers.js';
@@ -155,6 +159,36 @@ describe.skipIf(!runsZookeeper)(`three ZooKeepers${skipped}`, () => {
     } finally {
       await close();
     }
+  });
+
+  it('let the first server lead, even if it has just followed another leader', async () => {
+    const peers = new PeerProxies([0, 0, 0]);
+    onTestFinished(() => peers.close());
+    const leadFromFirst = vi.fn<NonNullable<BackendServers['leadFromFirst']>>();
+    const processes = zookeeperServers.findProcesses('none');
+    assert('programs' in processes);
+    const settings = { kind: 'process', image: '', persistence: 'none', keyPrefix } as const;
+    const host = new ProcessHost({ ...zookeeperServers, leadFromFirst }, processes, settings);
+    onTestFinished(() => host.close());
+    const servers = await host.provision({ kind: 'cluster', nodes: 3, replicas: 0 }, { peers });
+    const [fleet] = leadFromFirst.mock.calls[0];
+    const hasLeader = async (): Promise<boolean> => (await servers.leader()) !== null;
+    const [first] = servers.controls;
+    await first.kill();
+    await eventually(hasLeader);
+    const leader = await servers.leader();
+    const follower = servers.controls[leader === 1 ? 2 : 1];
+    // The most recent leader wins the next election too, and the first server is then its only follower.
+    await follower.kill();
+    await eventually(async () => !(await hasLeader()));
+    await first.start('kept');
+    await eventually(hasLeader);
+    await follower.start('kept');
+    await zookeeperServers.settle?.(fleet, true);
+    expect(await servers.leader()).toBe(leader);
+
+    await zookeeperServers.leadFromFirst?.(fleet, peers);
+    expect(await servers.leader()).toBe(0);
   });
 });
 
