@@ -16,8 +16,8 @@ import { median } from '../src/base/statistics.js';
 import { loadCalls } from '../src/user-code/calls-file.js';
 import { effect } from '../src/user-code/effect.js';
 import type { Result } from '../src/contract/index.js';
-import { CallsSession } from '../src/measure/calls/session.js';
-import { learnLocks } from '../src/measure/calls/quiet-run.js';
+import { CallsSession } from '../src/apps/load/session.js';
+import { learnLocks } from '../src/apps/load/quiet-run.js';
 import { GuardFolder } from '../src/user-code/guard/guard-folder.js';
 import { publish } from './publish.js';
 

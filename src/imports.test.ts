@@ -45,16 +45,16 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/plan/revisions',
     'src/faults',
     'src/measure/metrics',
-    'src/verify/calls/test-case.ts',
+    'src/apps/simulation/test-case.ts',
     'src/verify/own-lock',
     'src/verify/test-cases/faults.ts',
   ],
   'src/measure/record': [],
   'src/measure/workloads': ['src/measure/record'],
   'src/measure/metrics': ['src/faults/shared/completed-fault.ts', 'src/measure/record', 'src/verify/checks'],
-  'src/measure/calls': ['src/servers', 'src/backends', 'src/measure/metrics', 'src/measure/record', 'src/verify/calls'],
+  'src/apps/load': ['src/servers', 'src/backends', 'src/measure/metrics', 'src/measure/record', 'src/apps/simulation'],
   'src/measure/worker': [
-    'src/measure/calls',
+    'src/apps/load',
     'src/servers',
     'src/backends',
     'src/measure/record',
@@ -86,7 +86,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/verify/virtual-time',
     'src/verify/real-time',
   ],
-  'src/verify/calls': [
+  'src/apps/simulation': [
     'src/servers',
     'src/backends',
     'src/verify/findings/words.ts',
@@ -127,11 +127,11 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 const restricted: readonly { readonly use: RegExp; readonly allowed: readonly string[] }[] = [
   {
     use: /\bMath\.random\b|\bDate\.now\b|\bnew Date\b|\bperformance\.now\b|\bprocess\.hrtime\b/,
-    allowed: ['src/base', 'src/user-code', 'src/verify/virtual-time/virtual-globals.ts', 'src/verify/calls/app'],
+    allowed: ['src/base', 'src/user-code', 'src/verify/virtual-time/virtual-globals.ts', 'src/apps/simulation/app'],
   },
   {
     use: /\bset(Timeout|Interval|Immediate)\(/,
-    allowed: ['src/base', 'src/user-code', 'src/verify/virtual-time', 'src/verify/calls/app'],
+    allowed: ['src/base', 'src/user-code', 'src/verify/virtual-time', 'src/apps/simulation/app'],
   },
   { use: /\btmpdir\(/, allowed: ['src/base/temp-folder.ts'] },
   { use: /\bconsole\./, allowed: ['src/cli', 'src/measure/worker/client-warnings.ts'] },

@@ -15,9 +15,9 @@ const mutations: readonly Mutation[] = [
   ['exit code: a bug in simulate passes', 'src/reports/simulation/common', 'return exitCodes.violation', 'return exitCodes.ok', 'screens/simulate'],
   ['guard: every address is ours', 'src/user-code/guard/own-network', 'if (this.rules.servers.includes(address))', 'if (true)', 'guard/guard'],
   ['guard: psql is not checked', 'src/user-code/guard/inspect-program', 'if (databaseClients.includes(name))', 'if (false)', 'user-code/guard'],
-  ['outcomes: missing items do not count', 'src/verify/calls/rule/difference', 'extra.length + missing.length', 'extra.length', 'calls/rule'],
-  ['outcomes: effects do not count', 'src/verify/calls/rule/items', '...effects.map(effectItem), ', '', 'calls/rule'],
-  ['outcomes: changed values do not count', 'src/verify/calls/rule/items', 'fields.get(path) !== earlier.get(path)', 'false', 'calls/rule'],
+  ['outcomes: missing items do not count', 'src/apps/simulation/rule/difference', 'extra.length + missing.length', 'extra.length', 'simulation/rule'],
+  ['outcomes: effects do not count', 'src/apps/simulation/rule/items', '...effects.map(effectItem), ', '', 'simulation/rule'],
+  ['outcomes: changed values do not count', 'src/apps/simulation/rule/items', 'fields.get(path) !== earlier.get(path)', 'false', 'simulation/rule'],
 ];
 
 export async function tryChosen(words: readonly string[]): Promise<void> {

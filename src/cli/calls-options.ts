@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { callFindingNames } from '../contract/finding-names.js';
 import { LockbenchError } from '../contract/index.js';
-import type { CallsRequest } from '../verify/calls/simulate-calls.js';
-import { callFaults, parseAppTestCase, type CallFault } from '../verify/calls/test-case.js';
+import type { CallsRequest } from '../apps/simulation/simulate-calls.js';
+import { callFaults, parseAppTestCase, type CallFault } from '../apps/simulation/test-case.js';
 import type { RawOptions } from '../plan/options.js';
-import { labelOfCalls, ownServersError, variablesOf } from '../plan/resolve-calls.js';
+import { labelOfCalls, ownServersError, variablesOf } from '../apps/plan/resolve-calls.js';
 import { parsedOption, testCaseCountOf } from './args.js';
-import { acceptedIn, checked, wordsOf } from '../plan/accepted-calls.js';
+import { acceptedIn, checked, wordsOf } from '../apps/plan/accepted-calls.js';
 import { addressTexts, envValuesOf } from '../plan/env-option.js';
 
 export type CallsSettings = Omit<CallsRequest, 'signal' | 'onNote' | 'onProgress'>;

@@ -1,7 +1,7 @@
 /** `lockbench compare FILE --against REVISION` for a file of calls. */
 import { dirname, resolve } from 'node:path';
-import { compareCalls, type CallsAgainstPlan } from '../measure/compare/calls/compare-calls.js';
-import { callCosts } from '../measure/compare/calls/document.js';
+import { compareCalls, type CallsAgainstPlan } from '../apps/compare/compare-calls.js';
+import { callCosts } from '../apps/compare/document.js';
 import { Problems } from '../plan/problems.js';
 import { readOptions } from '../plan/read-options.js';
 import { resolveCostThresholds } from '../plan/resolve-thresholds.js';
@@ -9,7 +9,7 @@ import { checkOut, errorInCopy, fileIn, movedVariables, type CheckoutOptions } f
 import { workTreeOf } from '../plan/revisions/git.js';
 import { isInside, realPath } from '../plan/revisions/links.js';
 import { firstDifference } from '../plan/revisions/same-files.js';
-import { callsAgainstPage } from '../reports/comparison/calls-page.js';
+import { callsAgainstPage } from '../apps/reports/comparison/calls-page.js';
 import { parsedOption, textOption, type Args } from './args.js';
 import { planCalls } from './calls-options.js';
 import { simulateCommand } from './simulate-options.js';

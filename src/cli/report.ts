@@ -20,8 +20,8 @@ import { readHistograms, readResult, withStoredFaultTexts } from '../stored/run.
 import { readSweep, withFaultTextsOfRuns } from '../stored/sweep.js';
 import type { Args } from './args.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
-import { callsAgainstFile } from '../measure/compare/calls/document.js';
-import { callsAgainstPage } from '../reports/comparison/calls-page.js';
+import { callsAgainstFile } from '../apps/compare/document.js';
+import { callsAgainstPage } from '../apps/reports/comparison/calls-page.js';
 
 export async function reportCommand(args: Args): Promise<number> {
   const given = [runFolder(args, 'report'), ...args._.slice(2)];

@@ -13,7 +13,7 @@ import type { Args } from './args.js';
 import { planCalls } from './calls-options.js';
 import type { Progress } from './progress.js';
 import type { Interruption, PrepareCommand, PreparedCommand } from './step.js';
-import { callsPage } from '../reports/simulation/calls-page.js';
+import { callsPage } from '../apps/reports/simulation/calls-page.js';
 import { codeHint } from '../reports/shared/lock-findings.js';
 import { simulationExitCode } from '../reports/simulation/common.js';
 
@@ -77,7 +77,7 @@ export function prepareCalls(
     plan,
     locks: [],
     async run(progress, interruption) {
-      const { simulateCalls } = await import('../verify/calls/simulate-calls.js');
+      const { simulateCalls } = await import('../apps/simulation/simulate-calls.js');
       const onNote = (text: string): void => progress.note(text);
       progress.phase(
         `${plan.label}: ${plan.story === undefined ? 'testing interleavings of the calls' : 'replaying one test case'}, on temporary servers`,

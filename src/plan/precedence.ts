@@ -3,7 +3,7 @@ import type { Catalogue } from './catalogue.js';
 import type { RunValues } from './options.js';
 import { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
-import { callsDefaults } from './resolve-calls.js';
+import { callsDefaults } from '../apps/plan/resolve-calls.js';
 import { resolveFaults } from './resolve-faults.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { readZones, zoneDefaults } from './resolve-zones.js';

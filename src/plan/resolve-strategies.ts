@@ -20,7 +20,7 @@ import type { Catalogue } from './catalogue.js';
 import { backendOfModule, moduleOn } from './module-backend.js';
 import { parseField, defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import type { Problems } from './problems.js';
-import { callsStrategy } from './resolve-calls.js';
+import { callsStrategy } from '../apps/plan/resolve-calls.js';
 import { clientFor, clientsOf } from './resolve-client.js';
 import { withFittingTimer } from './resolve-zones.js';
 import { backends, failureTimerOf } from '../backends/registry.js';

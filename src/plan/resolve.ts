@@ -19,7 +19,7 @@ import { minMsWithoutUnit, missingUnits } from './missing-units.js';
 import { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
 import { checkFaults, type ChosenFault } from './resolve-faults.js';
-import { checkCalls, comparisonSettings } from './resolve-calls.js';
+import { checkCalls, comparisonSettings } from '../apps/plan/resolve-calls.js';
 import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { refuseMissingLoad, resolveThresholds } from './resolve-thresholds.js';

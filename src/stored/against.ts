@@ -1,6 +1,6 @@
 /** Reads the result of `compare --against`, for a lock or for an application test. */
 import { againstFile, type AgainstDocument, type Version } from '../measure/compare/against-document.js';
-import { callsAgainstFile, type CallsAgainstDocument } from '../measure/compare/calls/document.js';
+import { callsAgainstFile, type CallsAgainstDocument } from '../apps/compare/document.js';
 import { currentMetric } from './comparison.js';
 import { readVersion1 } from './file.js';
 import type { Lacking } from './lacking.js';

@@ -1,8 +1,8 @@
 /** Searches the calls of an app from the process of the test, so that lockbench and its SQL parser load only once. */
 import { withBackups } from '../../user-code/backups/backup-run.js';
 import { exitCodes, type Simulation } from '../../contract/index.js';
-import { simulateCalls } from '../../verify/calls/simulate-calls.js';
-import { callsText } from '../../reports/simulation/calls-page.js';
+import { simulateCalls } from '../../apps/simulation/simulate-calls.js';
+import { callsText } from '../../apps/reports/simulation/calls-page.js';
 import { planCalls } from '../calls-options.js';
 import { parseArguments } from '../parse.js';
 import { exitCodeOf } from '../simulate.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runsPostgres } from '../../backends/postgres/postgres.testing.js';
 import { eachCase, long } from '../../base/cases.testing.js';
-import type { CallsAgainstDocument } from '../../measure/compare/calls/document.js';
+import type { CallsAgainstDocument } from '../../apps/compare/document.js';
 import { Repository } from '../../plan/revisions/app.testing.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from '../testing.js';
 

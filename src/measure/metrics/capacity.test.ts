@@ -5,7 +5,7 @@ import { wantedHz } from '../../rules/ramp.js';
 import { seededRandom } from '../../base/random.js';
 import type { SeriesPoint } from '../../contract/index.js';
 import { run } from '../../reports/benchmark/testing.js';
-import { callChooser, sharesOf } from '../calls/mix.js';
+import { callChooser, sharesOf } from '../../apps/load/mix.js';
 import { outcomeIndex, RequestLog } from '../record/request-log.js';
 import { seriesOfCall } from '../record/request-series.js';
 import { backlogGrows, highestCarried, keyLimitHz, overloadOf } from './capacity.js';

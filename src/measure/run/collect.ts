@@ -2,7 +2,7 @@
 import type { GrantRows, History, NodeFailure } from '../../contract/index.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { LoggedTally } from '../calls/figures.js';
+import type { LoggedTally } from '../../apps/load/figures.js';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';

@@ -44,7 +44,7 @@ import { unmeasuredBugsOf } from './unmeasured-bugs.js';
 import { summarise } from './summarise.js';
 import type { UncontendedResults } from './round-summary.js';
 import { type EvaluatedRound, allRoundsOf, noRounds, type LockRounds } from './lock-rounds.js';
-import { withAppTest, type AppTests } from './app-tests.js';
+import { withAppTest, type AppTests } from '../../apps/load/app-tests.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 import { sum } from '../../base/sum.js';
 
@@ -88,7 +88,7 @@ export async function evaluateRound(
   const verdicts =
     callsRun === undefined
       ? evaluateHistory(await listPlugins<Check>('check'), history, contextOfRound(plan, strategy, workload, round))
-      : await (await import('../calls/prepare.js')).checkCalls(strategy, calls, plan.workers, signal);
+      : await (await import('../../apps/load/prepare.js')).checkCalls(strategy, calls, plan.workers, signal);
   const { resource } = history;
   return {
     round,

@@ -9,7 +9,7 @@ import { ownLeaseText } from '../../rules/lease-text.js';
 import { backendsOfApp } from '../../rules/subject.js';
 import { isConcurrent } from '../../rules/waiting-load.js';
 import { killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
-import { testApps, type AppTests } from './app-tests.js';
+import { testApps, type AppTests } from '../../apps/load/app-tests.js';
 import type { Rounds } from './conclude.js';
 import { allRoundsOf, noRounds } from './lock-rounds.js';
 import { withGrantedLeases } from './granted-lease.js';

@@ -1,7 +1,7 @@
 /** The rounds of one lock after their records have been checked. */
 import type { Verdict } from '../../contract/index.js';
 import { isViolation } from '../../verify/checks/shared/run-checks.js';
-import type { LoggedTally } from '../calls/figures.js';
+import type { LoggedTally } from '../../apps/load/figures.js';
 import type { KeyRequests } from '../record/key-log.js';
 import type { Histograms, MachineRound, Round } from '../record/round.js';
 

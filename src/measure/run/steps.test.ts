@@ -6,7 +6,7 @@ import { openCatalogue } from '../../plan/catalogue.js';
 import { resolvePlan } from '../../plan/resolve.js';
 import { roundPlanOf, warmupPlanOf, workerPlanOf } from '../../rules/round-plan.js';
 import hold from '../workloads/hold.js';
-import { withAppTest } from './app-tests.js';
+import { withAppTest } from '../../apps/load/app-tests.js';
 import { checkRecords } from './check-records.js';
 import type { Run } from './open-run.js';
 import { measuredRoundOf } from './records.testing.js';

@@ -43,7 +43,7 @@ function app({ plan, observer, signal }: BenchmarkContext): SubjectSteps {
       };
       const { GuardFolder } = await import('../../user-code/guard/guard-folder.js');
       guard = new GuardFolder((text) => observer.note(text));
-      const { prepareCalls } = await import('../calls/prepare.js');
+      const { prepareCalls } = await import('../../apps/load/prepare.js');
       const { label } = strategy;
       const callsRun = await prepareCalls(strategy, plan, endpoints, guard.path, observer, signal, earlier.get(label));
       earlier.set(label, callsRun);

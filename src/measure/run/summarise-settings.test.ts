@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import type { FaultPlan, Topology } from '../../contract/index.js';
 import { series } from '../../reports/benchmark/testing.js';
-import type { LoggedTally } from '../calls/figures.js';
+import type { LoggedTally } from '../../apps/load/figures.js';
 import { histogramOf, summaryOf, type RoundChanges, type Setting } from './evaluated.testing.js';
 import { logOf } from './outages/slots.testing.js';
 

@@ -14,7 +14,7 @@ import {
 } from '../../contract/index.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../../verify/checks/shared/run-checks.js';
-import { callsLoadOf } from '../calls/figures.js';
+import { callsLoadOf } from '../../apps/load/figures.js';
 import { slotMsOf } from '../record/request-log.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';

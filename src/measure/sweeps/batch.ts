@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import type { Observer, Tick } from '../../base/observer.js';
 import { sum } from '../../base/sum.js';
 import { errorCodes, LockbenchError, type Plan, type Result } from '../../contract/index.js';
-import { appTestsOf } from '../run/app-tests.js';
+import { appTestsOf } from '../../apps/load/app-tests.js';
 import type { BenchmarkOptions, runBenchmark, testAdapters } from '../run/benchmark.js';
 import { CpuWatch } from '../run/cpu-watch.js';
 import { lockTestsOf, type LockTests } from '../run/own-locks.js';

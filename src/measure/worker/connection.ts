@@ -22,7 +22,7 @@ import { checkOpenFiles } from '../../base/system-errors.js';
 import { placeIn, replaceExit } from '../../user-code/user-code.js';
 import { nodeFailuresSince } from '../record/counters.js';
 import { controlOf, windowIndex } from '../record/shared.js';
-import type { CallsTally } from '../calls/session.js';
+import type { CallsTally } from '../../apps/load/session.js';
 import { serverUrl } from '../../backends/registry.js';
 import { currentErrors } from './error-log.js';
 import { logInto } from './lock-log.js';
@@ -31,7 +31,7 @@ import { TraceRecorder } from './trace-recorder.js';
 import { mayPauseIn, type WorkerReport, type WorkerTask } from './protocol.js';
 import { randomOf, realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
-import type { CallMix } from '../calls/mix.js';
+import type { CallMix } from '../../apps/load/mix.js';
 import { backendsOfApp } from '../../rules/subject.js';
 import { ActivityWatch } from './activity-watch.js';
 import { Reconnects } from './reconnects.js';
@@ -181,8 +181,8 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
 
 async function connectCalls(task: WorkerTask): Promise<Connection> {
   const { plan, strategy, endpoints, index, shared } = task;
-  const { CallsSession } = await import('../calls/session.js');
-  const { ResultSample } = await import('../calls/results.js');
+  const { CallsSession } = await import('../../apps/load/session.js');
+  const { ResultSample } = await import('../../apps/load/results.js');
   const run = strategy.callsRun!;
   const { window } = controlOf(shared);
   const backends = backendsOfApp(strategy);

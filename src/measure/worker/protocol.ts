@@ -13,7 +13,7 @@ import type {
   ReplayedRequests,
 } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
-import type { CallsTally } from '../calls/session.js';
+import type { CallsTally } from '../../apps/load/session.js';
 import type { TrafficSample } from '../record/traffic.js';
 import type { Frame } from '../record/frame.js';
 import type { SharedBuffers } from '../record/shared.js';

@@ -8,7 +8,7 @@ import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns 
 import { outcomeIndex, RequestLog, slotMsOf, type OutcomeIndex } from '../record/request-log.js';
 import { UnservedSpans } from '../record/unserved-spans.js';
 import { ErrorLog } from './error-log.js';
-import type { CallMix, CallRequest } from '../calls/mix.js';
+import type { CallMix, CallRequest } from '../../apps/load/mix.js';
 import type { MissedRequest } from './protocol.js';
 
 /** Result of a release. `error` means that the lock strategy threw an error. */

@@ -30,7 +30,7 @@ import { Tally } from './tally.js';
 import type { Triggers } from './triggers.js';
 import { MemoryResource } from '../workloads/resource/memory.js';
 import { connectResource } from '../workloads/resource/client.js';
-import type { CallMix } from '../calls/mix.js';
+import type { CallMix } from '../../apps/load/mix.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
 import { mayHaveStalledSince } from './watch.js';
 import { requestAt } from '../../rules/replay.js';

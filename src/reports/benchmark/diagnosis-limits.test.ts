@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { RunResult, SeriesPoint } from '../../contract/index.js';
-import { call, key, shop } from './call-figures.testing.js';
+import { call, key, shop } from '../../apps/reports/load/call-figures.testing.js';
 import { capacityColumns, diagnosisOf, growthOf, loadAnswer } from './diagnosis.js';
 import { fault, point, run, series, type RunChanges } from './testing.js';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ThresholdResult } from '../../contract/index.js';
 import { cleanSearch } from '../scorecard/cards.testing.js';
-import { shop } from './call-figures.testing.js';
+import { shop } from '../../apps/reports/load/call-figures.testing.js';
 import { checkFacts, planLines, rateFacts, setupFacts, thresholdFacts, thresholdText } from './facts.js';
 import {
   control,

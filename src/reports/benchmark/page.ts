@@ -5,7 +5,7 @@ import type { Result, RunResult, StoredHistograms } from '../../contract/index.j
 import { appSubject, subjectOf } from '../../rules/subject.js';
 import { type Facts, type Page } from '../shared/page.js';
 import { safetyAnswer } from './answer.js';
-import { appReport } from './app-page.js';
+import { appReport } from '../../apps/reports/load/app-page.js';
 import { withBaselineAnswer } from './baseline.js';
 import { explained, findingsBlock, type SubjectReport } from './common-page.js';
 import { type LogLines } from './errors.js';

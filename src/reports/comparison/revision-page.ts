@@ -1,9 +1,9 @@
 /** Builds the report of `compare --against` from the parts that differ between a lock and an application test. */
 import { withFullStop } from '../../base/command-line.js';
 import type { AgainstDocument } from '../../measure/compare/against-document.js';
-import type { CallsAgainstDocument } from '../../measure/compare/calls/document.js';
+import type { CallsAgainstDocument } from '../../apps/compare/document.js';
 import { ofKind, type Comparison } from '../../measure/compare/checks/checks.js';
-import type { CallsCheck } from '../../measure/compare/checks/of-calls.js';
+import type { CallsCheck } from '../../apps/compare/checks.js';
 import type { LockCheck } from '../../measure/compare/checks/of-lock.js';
 import { changeTable, countMarked, type ChangeGroup } from '../shared/changes.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { CallsAgainstDocument } from '../../measure/compare/calls/document.js';
+import type { CallsAgainstDocument } from '../../apps/compare/document.js';
 import { currentAgainst } from '../../stored/against.js';
 import { currentComparison } from '../../stored/comparison.js';
 import { currentResult } from '../../stored/run.js';
 import { runPage } from '../benchmark/page.js';
 import { againstPage } from '../comparison/against-page.js';
-import { callsAgainstPage } from '../comparison/calls-page.js';
+import { callsAgainstPage } from '../../apps/reports/comparison/calls-page.js';
 import { comparisonPage } from '../comparison/page.js';
 import github from '../github.js';
 import html from '../html.js';

@@ -8,7 +8,7 @@ import { currentScorecard } from '../../stored/scorecard.js';
 import { runPage } from '../benchmark/page.js';
 import { failing, fault, result, run } from '../benchmark/testing.js';
 import { againstPage } from '../comparison/against-page.js';
-import { callsAgainstPage } from '../comparison/calls-page.js';
+import { callsAgainstPage } from '../../apps/reports/comparison/calls-page.js';
 import { comparisonPage } from '../comparison/page.js';
 import csv from '../csv.js';
 import github from '../github.js';
@@ -21,7 +21,7 @@ import { withUnwrittenReport, type PageAssessment } from '../shared/assessment.j
 import { withBlocked } from '../shared/blocked.js';
 import type { Page } from '../shared/page.js';
 import { parseXml, printed } from '../shared/testing.js';
-import { callsPage } from '../simulation/calls-page.js';
+import { callsPage } from '../../apps/reports/simulation/calls-page.js';
 import { simulationExitCode } from '../simulation/common.js';
 import { simulationPage } from '../simulation/page.js';
 import { sweepPage } from '../sweep/page.js';

@@ -1,7 +1,7 @@
 import { it } from 'vitest';
 import type { Simulation } from '../../contract/index.js';
 import { codeHint } from '../shared/lock-findings.js';
-import { callsPage } from '../simulation/calls-page.js';
+import { callsPage } from '../../apps/reports/simulation/calls-page.js';
 import { simulationExitCode } from '../simulation/common.js';
 import { simulationPage } from '../simulation/page.js';
 import { expectScreen, recordOf } from './screens.testing.js';

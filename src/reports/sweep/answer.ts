@@ -14,7 +14,7 @@ import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import { unrankedTexts } from '../benchmark/speed.js';
 import { capitalised } from '../shared/text.js';
 import { measuredLocks, resultsOf, type Measured } from './measured.js';
-import { appsRanking } from '../benchmark/apps-ranking.js';
+import { appsRanking } from '../../apps/reports/load/apps-ranking.js';
 import { hasGoal, assessValue } from './results.js';
 
 /** A sentence counts its further values after this many. */

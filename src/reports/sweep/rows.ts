@@ -18,8 +18,8 @@ import { isValid, measuredLocks, resultsOf, settingText, withSettings } from './
 import { lacksRecords } from '../../measure/metrics/status.js';
 import { searchAnswer } from './rate-answer.js';
 import { formatCount } from '../../base/units.js';
-import { resultsTables } from '../benchmark/apps-table.js';
-import { simulationWarnings } from '../benchmark/apps-page.js';
+import { resultsTables } from '../../apps/reports/load/apps-table.js';
+import { simulationWarnings } from '../../apps/reports/load/apps-page.js';
 import { simulatedLocks } from '../benchmark/simulated.js';
 import type { OverviewParts } from '../benchmark/load-test-verdict.js';
 import { hasGoal, valueResultsTable } from './results.js';

@@ -53,7 +53,7 @@ const clients =
 const compilers = /^(tsx|jiti|ts-node|@babel\/register|@swc-node\/register|v8-compile-cache(-lib)?)$/;
 /** These files of lockbench stand between Node.js and the user's code, so they are on the stack of any work. */
 const interceptors =
-  /\/(user-code\/(guard\/|connections\.|user-code\.)|virtual-time\/|calls\/app\/|lock-traffic\.|startup-writes\.|client-commands\.)/;
+  /\/(user-code\/(guard\/|connections\.|user-code\.)|virtual-time\/|apps\/simulation\/app\/|lock-traffic\.|startup-writes\.|client-commands\.)/;
 const deepStack = 200;
 const mark = Symbol('lockbench work');
 const background: Origin = { kind: 'background', endedMs: -Infinity };
