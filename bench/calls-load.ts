@@ -13,7 +13,7 @@ import { privateServers } from '../src/servers/private.testing.js';
 import { serverUrl } from '../src/backends/registry.js';
 import { every } from '../src/base/clock.js';
 import { median } from '../src/base/statistics.js';
-import { loadCalls } from '../src/user-code/calls-file.js';
+import { loadCalls } from '../src/apps/load-calls.js';
 import { effect } from '../src/user-code/effect.js';
 import type { Result } from '../src/contract/index.js';
 import { CallsSession } from '../src/apps/load/session.js';

@@ -18,7 +18,7 @@ import { shellQuoted } from '../base/shell-text.js';
 import { nowMs } from '../base/clock.js';
 import { listPlugins, loadPlugin } from '../user-code/plugins.js';
 import { parseStoredPlan } from '../stored/plan.js';
-import { checkedPage } from '../reports/benchmark/page.js';
+import { checkedPage, loadAppReport } from '../reports/benchmark/page.js';
 import { readStored } from '../stored/file.js';
 import { readRounds, type StoredRound } from '../stored/round.js';
 import { readHistograms, readResult } from '../stored/run.js';
@@ -85,7 +85,7 @@ export async function checkCommand(args: Args): Promise<number> {
   const exitCode = exitCodeOf(withoutThresholds, missing.length > 0);
   const warnings = missing.map(labelledSentenceOf);
   const checked = { ...result, runs, exitCode, warnings, recordedWarnings: missing };
-  const page = checkedPage(checked, () => readHistograms(folder));
+  const page = checkedPage(checked, { histograms: () => readHistograms(folder), appReport: await loadAppReport(runs) });
   return publish({ ...reports, brief: false }, page, exitCode, noteOnStderr);
 }
 

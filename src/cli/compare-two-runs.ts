@@ -3,7 +3,7 @@ import { commandLine } from '../base/command-line.js';
 import { exitCodes, LockbenchError, type Result, type RunResult } from '../contract/index.js';
 import { withBaseline } from '../measure/compare/count-changes.js';
 import { loadHeading, headingText } from '../reports/benchmark/loads.js';
-import { runPage } from '../reports/benchmark/page.js';
+import { loadAppReport, runPage } from '../reports/benchmark/page.js';
 import type { Args } from './args.js';
 import { isStoredRun, limitsOf, readStoredRun } from './compare-stored.js';
 import { givenOptions } from './make-plan.js';
@@ -100,11 +100,12 @@ export async function prepareTwoRuns(args: Args): Promise<PreparedCommand> {
     },
   );
   const reports = await chooseReports(args, false);
+  const appReport = await loadAppReport(result.runs);
   return {
     plan,
     locks: [],
     run(progress, _, onReport) {
-      const page = runPage(result);
+      const page = runPage(result, { appReport });
       onReport?.(page);
       return publish(reports, page, result.exitCode, (text) => progress.note(text));
     },

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { LockbenchError, exitCodes } from '../contract/index.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { runPage } from '../reports/benchmark/page.js';
+import { loadAppReport, runPage } from '../reports/benchmark/page.js';
 import { severalRunsPage, type StoredRun } from '../reports/benchmark/several.js';
 import { againstPage } from '../reports/comparison/against-page.js';
 import { comparisonPage } from '../reports/comparison/page.js';
@@ -14,13 +14,14 @@ import { againstFile } from '../measure/compare/against-document.js';
 import { sweepFile } from '../measure/sweeps/sweep.js';
 import { scorecardFile } from '../scorecard/scorecard.js';
 import { readComparison } from '../stored/comparison.js';
-import { readAgainst, readCallsAgainst } from '../stored/against.js';
+import { readAgainst } from '../stored/against.js';
 import { readScorecard } from '../stored/scorecard.js';
 import { readHistograms, readResult, withStoredFaultTexts } from '../stored/run.js';
 import { readSweep, withFaultTextsOfRuns } from '../stored/sweep.js';
 import type { Args } from './args.js';
 import { chooseReports, noteOnStderr, publish } from './write-reports.js';
-import { callsAgainstFile } from '../apps/compare/document.js';
+import { readVersion1 } from '../stored/file.js';
+import { callsAgainstFile, type CallsAgainstDocument } from '../apps/compare/document.js';
 import { callsAgainstPage } from '../apps/reports/comparison/calls-page.js';
 
 export async function reportCommand(args: Args): Promise<number> {
@@ -31,8 +32,13 @@ export async function reportCommand(args: Args): Promise<number> {
   for (const folder of given.filter((one) => !folders.includes(one)))
     noteOnStderr(`skipped ${folder}: not a benchmark run`);
   const reports = await chooseReports(args, true);
-  const page = folders.length === 1 ? pageOf(folders[0]) : severalRunsPage(folders.map(storedRun));
+  const page = await (folders.length === 1 ? pageOf(folders[0]) : pageOfSeveral(folders));
   return publish(reports, page, exitCodes.ok, noteOnStderr);
+}
+
+async function pageOfSeveral(folders: readonly string[]): Promise<Page> {
+  const stored = folders.map(storedRun);
+  return severalRunsPage(stored, await loadAppReport(stored.flatMap(({ result }) => result.runs)));
 }
 
 function storedRun(folder: string): StoredRun {
@@ -55,16 +61,22 @@ function isComparison(folder: string): boolean {
 }
 
 /** Returns the report of a stored run, comparison, sweep or scorecard. */
-export function pageOf(folder: string): Page {
+export async function pageOf(folder: string): Promise<Page> {
   if (existsSync(join(folder, scorecardFile))) {
     const card = readScorecard(folder);
     return scorecardPage(card, card.exitCode ?? exitCodes.ok, '', folder);
   }
-  if (isSweep(folder)) return sweepPage(withFaultTextsOfRuns(readSweep(folder)));
-  if (!isComparison(folder))
-    return runPage(withStoredFaultTexts(readResult(folder), folder), () => readHistograms(folder));
+  if (isSweep(folder)) {
+    const sweep = withFaultTextsOfRuns(readSweep(folder));
+    return sweepPage(sweep, await loadAppReport(sweep.runs.flatMap(({ result }) => result?.runs ?? [])));
+  }
+  if (!isComparison(folder)) {
+    const { result, histograms } = storedRun(folder);
+    return runPage(result, { histograms, appReport: await loadAppReport(result.runs) });
+  }
   if (existsSync(join(folder, againstFile))) return againstPage(readAgainst(folder));
-  if (existsSync(join(folder, callsAgainstFile))) return callsAgainstPage(readCallsAgainst(folder));
+  if (existsSync(join(folder, callsAgainstFile)))
+    return callsAgainstPage({ ...readVersion1<CallsAgainstDocument>(folder, callsAgainstFile), folder });
   return comparisonPage(readComparison(folder));
 }
 

@@ -50,15 +50,16 @@ export async function prepareBenchmark(
       );
       progress.end();
       // Load the modules for the report after the run, so that the run starts faster.
-      const [{ runPage }, { readHistograms }, { withFaultTexts }] = await Promise.all([
+      const [{ loadAppReport, runPage }, { readHistograms }, { withFaultTexts }] = await Promise.all([
         import('../reports/benchmark/page.js'),
         import('../stored/run.js'),
         import('../measure/record/fault-texts.js'),
       ]);
       const shown = withFaultTexts(result, planned.plan.faults);
-      const page = runPage(shown, () => readHistograms(result.folder ?? '.'));
+      const appReport = await loadAppReport(shown.runs);
+      const page = runPage(shown, { histograms: () => readHistograms(result.folder ?? '.'), appReport });
       onReport?.(page);
-      const terminalBlocks = runPage(shown, undefined, logLines).blocks;
+      const terminalBlocks = runPage(shown, { logLines, appReport }).blocks;
       return saveAndPublish({ ...reports, terminalBlocks }, page, result.exitCode, note);
     },
   };

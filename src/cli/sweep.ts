@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { LockbenchError, type Plan, type Result, type VariedOption } from '../contract/index.js';
 import { wallClock } from '../base/clock.js';
 import { combinationsOf } from '../plan/sweep.js';
-import { runPage } from '../reports/benchmark/page.js';
+import { loadAppReport, runPage } from '../reports/benchmark/page.js';
 import type { Page } from '../reports/shared/page.js';
 import { resultsOf } from '../reports/sweep/measured.js';
 import { readHistograms } from '../stored/run.js';
@@ -157,12 +157,9 @@ async function prepare(
       progress.end();
       if (result.partial) note(`completed runs are saved in ${result.folder}. To resume, run the same command again`);
       const shown = withFaultTextsOfRuns(result);
-      const page = sweepPage(shown);
-      await saveLinkedReports(
-        page,
-        resultsOf(shown).map((one) => one.result),
-        note,
-      );
+      const results = resultsOf(shown).map((one) => one.result);
+      const page = sweepPage(shown, await loadAppReport(results.flatMap(({ runs }) => runs)));
+      await saveLinkedReports(page, results, note);
       return saveAndPublish(reports, page, result.exitCode, note);
     },
   };
@@ -180,7 +177,10 @@ async function saveLinkedReports(
   for (const result of results) {
     const { folder } = result;
     if (folder === null || !linked.includes(folder)) continue;
-    const page = runPage(result, () => readHistograms(folder));
+    const page = runPage(result, {
+      histograms: () => readHistograms(folder),
+      appReport: await loadAppReport(result.runs),
+    });
     await saveReports(folder, page, note);
   }
 }

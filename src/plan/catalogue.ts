@@ -2,21 +2,24 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import {
   LockbenchError,
+  type Addresses,
   type BackendName,
   type Fault,
   type LoadShape,
   type AdapterStrategy,
+  type Plan,
   type StrategyPlan,
   type Workload,
 } from '../contract/index.js';
 import { choosePlugins, listPlugins, type Named, type PluginKind } from '../user-code/plugins.js';
 import { backendOfModule } from './module-backend.js';
-import { parseFault } from './resolve-faults.js';
+import { parseFault, type ChosenFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
 import { defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import type { RawOptions } from './options.js';
 import { describeStrategyFile, type StrategyDescription } from './strategy-file.js';
 import { fileKey, isCommand, isPath, parseStrategies, revisionOf, type StrategyText } from './strategy-text.js';
+import { loadAppPart } from '../user-code/app-parts.js';
 import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
@@ -31,12 +34,35 @@ interface OwnFile extends Pick<StrategyPlan, 'revision'> {
   readonly speaks?: BackendName | null;
 }
 
+/** The steps of planning that only application tests have. */
+export interface AppPlanning {
+  /** Returns the options whose defaults differ from those of a lock. */
+  defaults(given: GivenOptions, catalogue: Catalogue): GivenOptions;
+  strategy(path: string, given: GivenOptions, catalogue: Catalogue): StrategyPlan;
+  /** Refuses the options that only locks support. */
+  check(
+    strategies: readonly StrategyPlan[],
+    given: GivenOptions,
+    raw: RawOptions,
+    faults: readonly ChosenFault[],
+    external: Addresses,
+    problems: Problems,
+  ): void;
+  /** Returns the settings that a comparison of several application tests adds. */
+  comparisonSettings(
+    strategies: readonly StrategyPlan[],
+    given: GivenOptions,
+  ): Pick<Plan, 'comparesApps' | 'postgresPersistence'>;
+}
+
 export interface Catalogue {
   readonly strategies: readonly AdapterStrategy[];
   /** The user's own locks, by file path and optional git revision, such as `./lock.mjs@git=main`. */
   readonly files: ReadonlyMap<string, OwnFile>;
   /** The files with the calls of an app, by their path as the user has typed it. */
   readonly callsFiles: ReadonlySet<string>;
+  /** Missing if `callsFiles` is empty. */
+  readonly apps?: AppPlanning;
   readonly workloads: readonly Workload[];
   readonly shapes: readonly LoadShape[];
   readonly faults: readonly Fault[];
@@ -98,7 +124,8 @@ async function loadCatalogue(
   const { load = '', columns } = options;
   const isFile = !shapes.some(({ name }) => name === load) && (/[./\\]/.test(load) || existsSync(load));
   const traffic = isFile && { trafficFile: readTrafficFile(load, { columns, hasHold: options.hold !== undefined }) };
-  return { strategies, files, callsFiles, workloads, shapes, faults, ...traffic };
+  const apps = callsFiles.size > 0 && { apps: await loadAppPart<AppPlanning>('plan') };
+  return { strategies, files, callsFiles, ...apps, workloads, shapes, faults, ...traffic };
 }
 
 /** Throws if a command that needs locks has got application tests. */

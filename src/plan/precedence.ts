@@ -3,7 +3,6 @@ import type { Catalogue } from './catalogue.js';
 import type { RunValues } from './options.js';
 import { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
-import { callsDefaults } from '../apps/plan/resolve-calls.js';
 import { resolveFaults } from './resolve-faults.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { readZones, zoneDefaults } from './resolve-zones.js';
@@ -35,7 +34,10 @@ function leaseDefaults(
  * fault's TTL. `options` then adds the general defaults, so it has a value for every option.
  */
 export function applyDefaults(typed: GivenOptions, catalogue: Catalogue, problems: Problems) {
-  const ofLoad = { ...callsDefaults(typed, catalogue), ...(typed.load === 'bursts' && { think: usualBurstMs }) };
+  const ofLoad = {
+    ...catalogue.apps?.defaults(typed, catalogue),
+    ...(typed.load === 'bursts' && { think: usualBurstMs }),
+  };
   const zones = readZones(typed, problems);
   const faults = resolveFaults(typed.fault ?? defaultValues.fault, catalogue.faults, problems, 'zonesMs' in zones);
   const ofFaults: GivenOptions = Object.assign(

@@ -20,7 +20,6 @@ import type { Catalogue } from './catalogue.js';
 import { backendOfModule, moduleOn } from './module-backend.js';
 import { parseField, defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import type { Problems } from './problems.js';
-import { callsStrategy } from '../apps/plan/resolve-calls.js';
 import { clientFor, clientsOf } from './resolve-client.js';
 import { withFittingTimer } from './resolve-zones.js';
 import { backends, failureTimerOf } from '../backends/registry.js';
@@ -209,7 +208,8 @@ function resolveStrategy(
   problems: Problems,
   farthestMs: number,
 ): StrategyPlan | null {
-  if (catalogue.callsFiles.has(text.name)) return callsStrategy(text.name, given, catalogue);
+  if (catalogue.apps && catalogue.callsFiles.has(text.name))
+    return catalogue.apps.strategy(text.name, given, catalogue);
   const found = isPath(text.name) ? catalogue.files.get(fileKey(text)) : undefined;
   const design = found?.strategy ?? problems.find('--strategy', text.name, 'strategy', catalogue.strategies);
   if (design === undefined) return null;

@@ -19,7 +19,6 @@ import { minMsWithoutUnit, missingUnits } from './missing-units.js';
 import { Problems } from './problems.js';
 import { defaultValues, type GivenOptions } from './read-options.js';
 import { checkFaults, type ChosenFault } from './resolve-faults.js';
-import { checkCalls, comparisonSettings } from '../apps/plan/resolve-calls.js';
 import { resolveResource } from './resolve-resource.js';
 import { resolveStrategies } from './resolve-strategies.js';
 import { refuseMissingLoad, resolveThresholds } from './resolve-thresholds.js';
@@ -63,7 +62,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     one.env === undefined || typed.ttl === undefined ? one : { ...one, explicitTtlMs: typed.ttl },
   );
   checkZones(given, strategies, external, problems);
-  checkCalls(strategies, { ...typed, ...(hold !== null && { hold: 1 }) }, raw, faults, external, problems);
+  catalogue.apps?.check(strategies, { ...typed, ...(hold !== null && { hold: 1 }) }, raw, faults, external, problems);
   if (given.machines !== undefined) checkMachines(given, { strategies, external, faults }, problems);
   if (servers === 'external' && !options['allow-global-keys']) refuseGlobalKeys(strategies, problems);
   const latencyMs = resolveLatency(options.latency, strategies, problems);
@@ -92,7 +91,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
     seed: given.seed ?? seed,
     strategies: strategies.map((one) => withFailedLimit(one, thresholds)),
     ...plain,
-    ...comparisonSettings(strategies, given),
+    ...catalogue.apps?.comparisonSettings(strategies, given),
     ...hold,
     ...ramp,
     servers,

@@ -331,7 +331,7 @@ describe('formats of HdrHistogram', () => {
       };
     }),
   );
-  const page = runPage(result([run('single')]), () => stored);
+  const page = runPage(result([run('single')]), { histograms: () => stored });
 
   it('hlog can be read by HdrHistogram, and has the percentiles of all rounds', () => {
     const text = hlog.render(page);

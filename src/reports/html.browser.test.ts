@@ -94,7 +94,7 @@ const sweep = sweepOf({ rate: ['100', '200', '400', '800'], ttl: ['1s', '2s', '4
 );
 
 function open(of: Result | Sweep, options: BrowserContextOptions = {}): Promise<Tab> {
-  return openPage('options' in of ? sweepPage(of) : runPage(of, () => stored), options);
+  return openPage('options' in of ? sweepPage(of) : runPage(of, { histograms: () => stored }), options);
 }
 
 /** Opens the report, and fails if the browser reports an error or asks for another file. */
@@ -181,10 +181,7 @@ describe('the HTML report in a browser', () => {
       tailComparisons: compared('hot'),
     });
     const both = names.map((name) => latencies(name, 100)).map((one) => ({ ...one, freeKey: one.histograms.wait }));
-    const tab = await openPage(
-      runPage(of, () => both),
-      { viewport: { width: 1280, height: 800 } },
-    );
+    const tab = await openPage(runPage(of, { histograms: () => both }), { viewport: { width: 1280, height: 800 } });
     expect(await tab.locator('h1').innerText()).toBe('Benchmark of setnx, single, failover and redlock');
     expect(await tab.locator('.verdict').innerText()).toMatch(/^PASS No violations/);
     expect(await tab.locator('.conclusions li').count()).toBe(3);
@@ -345,12 +342,7 @@ describe('the HTML report in a browser', () => {
   it('shows everything without scripts', async () => {
     const context = await (browser ??= await openBrowser(executable!)).newContext({ javaScriptEnabled: false });
     const tab = await context.newPage();
-    await tab.setContent(
-      printed(
-        html,
-        runPage(plain, () => stored),
-      ),
-    );
+    await tab.setContent(printed(html, runPage(plain, { histograms: () => stored })));
     await tab.getByText('Raw values').click();
     expect(await tab.locator('table.plain tbody tr:visible').count()).toBeGreaterThan(50);
     expect(await tab.locator('input:visible').count()).toBe(0);

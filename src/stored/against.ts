@@ -1,6 +1,5 @@
-/** Reads the result of `compare --against`, for a lock or for an application test. */
+/** Reads the result of `compare --against` for a lock. */
 import { againstFile, type AgainstDocument, type Version } from '../measure/compare/against-document.js';
-import { callsAgainstFile, type CallsAgainstDocument } from '../apps/compare/document.js';
 import { currentMetric } from './comparison.js';
 import { readVersion1 } from './file.js';
 import type { Lacking } from './lacking.js';
@@ -8,10 +7,6 @@ import { currentCosts, currentFinding } from './lock-test.js';
 
 export function readAgainst(folder: string): AgainstDocument {
   return { ...currentAgainst(readVersion1<AgainstDocument>(folder, againstFile)), folder };
-}
-
-export function readCallsAgainst(folder: string): CallsAgainstDocument {
-  return { ...readVersion1<CallsAgainstDocument>(folder, callsAgainstFile), folder };
 }
 
 export function currentAgainst(stored: Lacking<AgainstDocument, 'isIdentical' | 'testedOn'>): AgainstDocument {

@@ -133,9 +133,9 @@ const expectedText: Readonly<Record<string, (run: RunResult) => readonly string[
   'github-action-benchmark-bigger': (run) => (run.nodes === 0 ? [] : [`"value": ${run.throughputHz}`]),
 };
 
-describe.each(foldersWith('summary.json'))('the run %s', (folder) => {
+describe.each(foldersWith('summary.json'))('the run %s', async (folder) => {
   const stored = read(folder, 'summary.json') as Result;
-  const page = pageOf(join(released, folder));
+  const page = await pageOf(join(released, folder));
 
   it('has all its values in JSON of the current schema', () => {
     expect(lostIn(page, stored)).toEqual([]);
@@ -199,9 +199,9 @@ describe.each(foldersWith('history'))('the records of %s', (folder) => {
   });
 });
 
-describe.each(foldersWith('compare.json'))('the comparison %s', (folder) => {
+describe.each(foldersWith('compare.json'))('the comparison %s', async (folder) => {
   const stored = read(folder, 'compare.json') as CompareDocument;
-  const page = pageOf(join(released, folder));
+  const page = await pageOf(join(released, folder));
 
   it('has all its values in JSON of the current schema', () => {
     expect(lostIn(page, stored)).toEqual([]);
@@ -219,9 +219,9 @@ describe.each(foldersWith('compare.json'))('the comparison %s', (folder) => {
   });
 });
 
-describe.each(foldersWith('study.json'))('the sweep %s', (folder) => {
+describe.each(foldersWith('study.json'))('the sweep %s', async (folder) => {
   const stored = read(folder, 'study.json') as Sweep;
-  const page = pageOf(join(released, folder));
+  const page = await pageOf(join(released, folder));
 
   it('has all its values in JSON of the current schema', () => {
     expect(lostIn(page, stored)).toEqual([]);

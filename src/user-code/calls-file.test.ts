@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { systemTempFolder } from '../base/temp-folder.js';
-import { isCallsFile, loadCalls } from './calls-file.js';
+import { loadCalls } from '../apps/load-calls.js';
+import { isCallsFile } from './calls-file.js';
 
 const folder = mkdtempSync(join(systemTempFolder(), 'lockbench-calls-file-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,6 @@
 /** The stored result of `compare --against` for a file of calls. */
 import { callCostKinds, type LockFinding, type MetricUnit, type ThresholdResult } from '../../contract/index.js';
-import type { AgainstDocument } from '../../measure/compare/against-document.js';
+import type { RevisionDocument } from '../../measure/compare/against-document.js';
 
 export const callsAgainstFile = 'calls-against.json';
 
@@ -76,23 +76,9 @@ export interface Regression {
   readonly excuse: 'accepted' | 'repair' | null;
 }
 
-export interface CallsAgainstDocument extends Pick<
-  AgainstDocument,
-  | 'strategy'
-  | 'startedAt'
-  | 'folder'
-  | 'partial'
-  | 'exitCode'
-  | 'answer'
-  | 'revision'
-  | 'workTree'
-  | 'packages'
-  | 'whyNoBaseline'
-  | 'accepted'
-> {
+export interface CallsAgainstDocument extends RevisionDocument {
   readonly schemaVersion: 1;
   readonly kind: 'calls-against';
-  readonly isIdentical: boolean;
   readonly whyUndecided: string | null;
   /** The command that runs a test case, without `--story`. */
   readonly replay: string;

@@ -1,7 +1,7 @@
 /** Entry point of the process that runs `setup` before a load test, or `check` after it. */
 import { answerRequests } from '../../user-code/child-process.js';
 import { messageOf, thrownOf, thrownText, type Thrown } from '../../user-code/app-errors.js';
-import { copyOfGiven } from '../../user-code/calls-file.js';
+import { copyOfGiven } from '../load-calls.js';
 import { replaceExit } from '../../user-code/user-code.js';
 import { LockbenchError, type CallsOutcome, type Plan } from '../../contract/index.js';
 import { loadApp, type AppSource } from './load-app.js';

@@ -14,9 +14,7 @@ import {
 } from '../../contract/index.js';
 import { skippedParts } from '../simulation/skipped-parts.js';
 import { envValueWords } from '../../rules/env-values.js';
-
-/** By the label of the application test. */
-export type AppTests = ReadonlyMap<string, AppTest>;
+import type { AppTests } from '../../measure/run/app-steps.js';
 
 type AppPlan = StrategyPlan & { readonly file: string; readonly calls: NonNullable<StrategyPlan['calls']> };
 
@@ -78,12 +76,6 @@ export async function testApps(
   return tests;
 }
 
-/** Returns the simulations of earlier runs, so that a sweep simulates each file only once. */
-export function appTestsOf(runs: readonly RunResult[]): AppTests {
-  return new Map(runs.flatMap(({ strategy, appTest }) => (appTest === undefined ? [] : [[strategy, appTest]])));
-}
-
-/** Adds the simulation to the result of an application test, so that a bug counts like any other failed check. */
 export function withAppTest(run: RunResult, appTest: AppTest | undefined): RunResult {
   if (appTest === undefined) return run;
   const bugs = appTest.findings.filter(({ isMistake }) => isMistake);

@@ -1,5 +1,5 @@
 /** Loads the file of calls in a process of a load test, where it can reach only the servers of the test. */
-import { loadCalls, type LoadedCalls } from '../../user-code/calls-file.js';
+import { loadCalls, type LoadedCalls } from '../load-calls.js';
 import { OwnNetwork, type NetworkRules } from '../../user-code/guard/own-network.js';
 import { onMissingConsent } from '../../user-code/guard/program-consent.js';
 import { serverVariables } from '../../user-code/server-variables.js';

@@ -1,20 +1,7 @@
 /** Chooses the calls of a load test by their weights. */
 import type { Random } from '../../base/random.js';
-import type { LoadedCalls } from '../../user-code/calls-file.js';
+import type { LoadedCalls } from '../load-calls.js';
 import { sum } from '../../base/sum.js';
-
-export interface CallRequest {
-  /** An index into the `names` of the mix. */
-  readonly call: number;
-  /** Becomes true if the call ends without a lock that it has asked for. */
-  hasGivenUp: boolean;
-}
-
-export interface CallMix {
-  readonly names: readonly string[];
-  /** Chooses the call that the next `acquire` makes. */
-  next(isMeasured: boolean): CallRequest;
-}
 
 /** Returns each call's share of all requests, in the order of the calls. */
 export function sharesOf({ calls, weights = {} }: Pick<LoadedCalls, 'calls' | 'weights'>): readonly number[] {

@@ -6,7 +6,7 @@ import { withoutTokens } from '../../base/message-patterns.js';
 import { hideSecrets, maskIfSecret } from '../../base/passwords.js';
 import type { Random } from '../../base/random.js';
 import type { CallResults } from '../../contract/index.js';
-import { plainData } from '../../user-code/calls-file.js';
+import { plainData } from '../load-calls.js';
 import { sum } from '../../base/sum.js';
 
 /** Number of calls that each worker keeps in each round. */

@@ -89,7 +89,6 @@ export function ownServersError(): LockbenchError {
  * accepts every request, even while earlier ones still run. Idle clients cost nothing.
  */
 export function callsDefaults(given: GivenOptions, { callsFiles }: Catalogue): GivenOptions {
-  if (callsFiles.size === 0) return {};
   const isRanked = callsFiles.size > 1 && setLength.every((name) => given[name] === undefined);
   return { keys: 100, hold: 0, contenders: given.rate === undefined ? 8 : 250, ...(isRanked && rankedRounds) };
 }

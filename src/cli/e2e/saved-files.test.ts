@@ -46,7 +46,7 @@ function storedResult(kind: string, name: string): UserFile {
   return {
     name,
     text: readFileSync(join(released, kind, name), 'utf8'),
-    read: (folder) => omit(pageOf(folder), 'histograms'),
+    read: async (folder) => omit(await pageOf(folder), 'histograms'),
   };
 }
 

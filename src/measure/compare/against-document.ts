@@ -127,3 +127,20 @@ export function isFailure(
 export function wakesSooner({ probes = [] }: Pick<AgainstDocument, 'probes'>): boolean {
   return probes.some(({ name, verdict }) => name === 'cost.wakeUp' && verdict === 'better');
 }
+
+/** The fields that the comparison of a lock shares with that of an application test. */
+export type RevisionDocument = Pick<
+  AgainstDocument,
+  | 'strategy'
+  | 'startedAt'
+  | 'folder'
+  | 'partial'
+  | 'exitCode'
+  | 'answer'
+  | 'revision'
+  | 'workTree'
+  | 'packages'
+  | 'whyNoBaseline'
+  | 'accepted'
+  | 'isIdentical'
+>;

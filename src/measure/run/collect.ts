@@ -2,7 +2,7 @@
 import type { GrantRows, History, NodeFailure } from '../../contract/index.js';
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { LoggedTally } from '../../apps/load/figures.js';
+import type { WorkerCalls } from './lock-rounds.js';
 import { readConflicts } from '../record/cell.js';
 import type { ChunkSource } from '../record/chunk-places.js';
 import { isUnanswered, sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
@@ -43,7 +43,7 @@ export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreach
 
 export interface CollectedRound extends RoundData {
   /** The call counts of each worker in an application test. Empty in a benchmark of a lock. */
-  readonly calls: readonly LoggedTally[];
+  readonly calls: readonly WorkerCalls[];
   /** The requests of each worker by key. Empty for an even load. */
   readonly keyLogs: readonly (readonly KeyRequests[])[];
 }

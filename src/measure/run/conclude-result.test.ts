@@ -22,6 +22,8 @@ import {
 } from './evaluated.testing.js';
 import type { BenchmarkContext } from './round-spec.js';
 import { withRound } from './lock-rounds.js';
+import openAppSteps from '../../apps/parts/run.js';
+import { silent } from '../../base/observer.js';
 
 const single = strategyOf('single');
 const harm = { one: 'update lost', many: 'updates lost', costOnly: false };
@@ -80,7 +82,8 @@ describe('the checks of a round', () => {
     const strategy = { ...single, callsRun } as StrategyPlan;
     const history = historyOf([], { resource: arrived([{ at: 1, contender: 0, op: 'refusedWrite' }]) });
     const collected = { ...evaluatedRound(), history, calls: [{ running: 3 }] } as unknown as CollectedRound;
-    const { verdicts, calls, refusedOperations } = await evaluateRound(contextOf(), strategy, collected);
+    const apps = openAppSteps(usualPlan, silent, new AbortController().signal);
+    const { verdicts, calls, refusedOperations } = await evaluateRound(contextOf({}, { apps }), strategy, collected);
     expect(verdicts).toMatchObject([{ check: 'check-ran', verdict: 'undecided' }]);
     expect([calls, refusedOperations]).toEqual([{ tallies: [{ running: 3 }], whyUnlearned: 'it threw' }, 1]);
   });

@@ -44,7 +44,7 @@ import { unmeasuredBugsOf } from './unmeasured-bugs.js';
 import { summarise } from './summarise.js';
 import type { UncontendedResults } from './round-summary.js';
 import { type EvaluatedRound, allRoundsOf, noRounds, type LockRounds } from './lock-rounds.js';
-import { withAppTest, type AppTests } from '../../apps/load/app-tests.js';
+import type { AppTests } from './app-steps.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 import { sum } from '../../base/sum.js';
 
@@ -80,15 +80,15 @@ export function contextOfRound(
 }
 
 export async function evaluateRound(
-  { plan, workload, signal }: BenchmarkContext,
+  { plan, workload, apps }: BenchmarkContext,
   strategy: StrategyPlan,
   { round, histograms, history, machines, calls, keyLogs }: CollectedRound,
 ): Promise<EvaluatedRound> {
   const { callsRun } = strategy;
   const verdicts =
-    callsRun === undefined
+    apps === undefined
       ? evaluateHistory(await listPlugins<Check>('check'), history, contextOfRound(plan, strategy, workload, round))
-      : await (await import('../../apps/load/prepare.js')).checkCalls(strategy, calls, plan.workers, signal);
+      : await apps.check(strategy, calls);
   const { resource } = history;
   return {
     round,
@@ -107,7 +107,7 @@ export async function evaluateRound(
  * @param power How often the checks found a violation in a control run without any lock.
  */
 export function resultOf(
-  { plan, workload, machines }: BenchmarkContext,
+  { plan, workload, machines, apps }: BenchmarkContext,
   { evaluated, free, serversOf, lockTests, appTests, warmups }: Omit<Rounds, 'clients'>,
   strategy: StrategyPlan,
   power: RunResult['detectionPower'],
@@ -118,11 +118,11 @@ export function resultOf(
   const durability = durabilityOf(serversOf.get(strategy.label) ?? [], strategy.claims);
   const detection = strategy.name === 'none' ? null : power;
   const tested = withTest(strategy, lockTests);
-  const summary = summarise(plan, tested, { ...rounds, free: freeKeys }, detection, durability, workload.harm);
+  const summary = summarise(plan, tested, { ...rounds, free: freeKeys }, detection, durability, workload.harm, apps);
   const lockTest = lockTests.get(lockLabelOf(strategy)) ?? null;
   const evaluatedRun =
     lockTest === null
-      ? withAppTest(summary, appTests.get(strategy.label))
+      ? (apps?.withTest(summary, appTests.get(strategy.label)) ?? summary)
       : { ...summary, lockTest, verdicts: [verdictOf(lockTest), ...summary.verdicts] };
   // Evaluate the thresholds last. The metric `violations` must include the findings of the correctness test.
   const thresholds = thresholdsFor(plan, strategy).map((one, _, all) => evaluateThreshold(one, evaluatedRun, all));

@@ -10,6 +10,7 @@ import { planOf } from './testing.js';
 import { UncontendedResults, type RoundSummary, type RoundCounts } from './round-summary.js';
 import { requestsIn } from '../record/request-series.js';
 import { type EvaluatedRound, noRounds, withRound } from './lock-rounds.js';
+import type { AppSteps } from './app-steps.js';
 
 /** The plan of the lock `single`, with the measurements `free`, `hot` and `late`. */
 export const usualPlan = await planOf({ strategy: 'single' });
@@ -123,13 +124,14 @@ export interface Setting {
   readonly plan?: Partial<Plan>;
   readonly strategy?: Partial<StrategyPlan>;
   readonly free?: UncontendedResults;
+  readonly apps?: AppSteps;
 }
 
 /** Numbers the rounds from 1, and combines them. The workload counts lost updates. */
-export function summaryOf(changes: readonly RoundChanges[], { plan, strategy, free }: Setting = {}): RunResult {
+export function summaryOf(changes: readonly RoundChanges[], { plan, strategy, free, apps }: Setting = {}): RunResult {
   const rounds = changes.map((one, at) => evaluatedRound({ round: at + 1, ...one }));
   const durability = { persistence: 'none', durability: 'none' } as const;
   const harm = { one: 'update lost', many: 'updates lost', costOnly: false };
   const measured = { ...rounds.reduce(withRound, noRounds), free: free ?? null };
-  return summarise({ ...usualPlan, ...plan }, strategyOf('single', strategy), measured, null, durability, harm);
+  return summarise({ ...usualPlan, ...plan }, strategyOf('single', strategy), measured, null, durability, harm, apps);
 }

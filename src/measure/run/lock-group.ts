@@ -1,7 +1,8 @@
 /** Divides a run into groups of locks that are measured together, and starts the servers of a group. */
+import { describeServers } from '../../backends/describe-servers.js';
 import { withHeartbeat } from '../../base/heartbeat.js';
 import { seededRandom, shuffled } from '../../base/random.js';
-import type { Plan, StrategyPlan } from '../../contract/index.js';
+import type { CallsRun, Plan, StrategyPlan } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
 import { formatSettingMs } from '../../base/units.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
@@ -9,7 +10,7 @@ import { ownLeaseText } from '../../rules/lease-text.js';
 import { backendsOfApp } from '../../rules/subject.js';
 import { isConcurrent } from '../../rules/waiting-load.js';
 import { killWorkers, startWorkers, type StartedWorker } from '../worker/start-workers.js';
-import { testApps, type AppTests } from '../../apps/load/app-tests.js';
+import type { AppSteps, AppTests } from './app-steps.js';
 import type { Rounds } from './conclude.js';
 import { allRoundsOf, noRounds } from './lock-rounds.js';
 import { withGrantedLeases } from './granted-lease.js';
@@ -42,12 +43,12 @@ const longRunMs = 30_000;
  * earlier ones in `known`. Other kinds of run simulate nothing here.
  */
 export async function simulateApps({ context, hosts }: Run, known: AppTests): Promise<AppTests> {
-  const { plan, observer, signal } = context;
-  if (plan.comparesApps !== true) return known;
+  const { plan, observer, apps } = context;
+  if (apps === undefined || plan.comparesApps !== true) return known;
   // `hostFor` throws if a server is not installed. Call it first, because the simulation would swallow that error and
   // only report "not tested".
   await Promise.all(backendsOfApp(plan.strategies[0]).map((backend) => hosts.hostFor(backend)));
-  return withHeartbeat(observer, (beating) => testApps(plan, known, beating, signal));
+  return withHeartbeat(observer, (beating) => apps.simulate(known, beating));
 }
 
 /**
@@ -71,7 +72,7 @@ export function groupsOf(
 
 /** Starts the servers of a group, and its first set of workers at the same time. Returns null after Ctrl-C. */
 export async function startServers(run: Run, group: LockGroup): Promise<StartedGroup | null> {
-  const { plan, faults, signal, observer, machines } = run.context;
+  const { plan, faults, signal, observer, machines, apps } = run.context;
   const { strategies } = group;
   if (signal.aborted) return null;
   const firstWorkers = strategies.map((strategy) =>
@@ -83,12 +84,12 @@ export async function startServers(run: Run, group: LockGroup): Promise<StartedG
     await Promise.all(firstWorkers.map(killWorkers));
     await Promise.all(locks.map(({ serverLinks }) => serverLinks.close()));
     await servers?.stop();
-    run.subject.close();
+    apps?.close();
   };
   try {
     await run.hostsReady;
     signal.throwIfAborted();
-    const needed = run.subject.serversText(strategies, run.hosts);
+    const needed = apps ? 'starting its servers' : serversText(strategies, run.hosts);
     if (needed !== '') observer.phase(`${labelsOf(group)}: ${needed}`);
     servers = await provisionAll(run.hosts, strategies, faults, plan.zonesMs, isConcurrent(plan));
     locks = await placeLocks(plan, strategies, servers, faults);
@@ -97,6 +98,26 @@ export async function startServers(run: Run, group: LockGroup): Promise<StartedG
     await stop();
     throw error;
   }
+}
+
+/** Returns text such as "starting 5 independent Redis servers". Empty if no servers are needed. */
+function serversText(strategies: readonly StrategyPlan[], hosts: Run['hosts']): string {
+  const used = strategies.filter(({ topology }) => topology.kind !== 'none');
+  const listed = (verb: string, isExternal: boolean): string[] => {
+    const texts = used.filter(({ backend }) => hosts.isExternal(backend) === isExternal).map(describeServers);
+    return texts.length === 0 ? [] : [`${verb} ${[...new Set(texts)].join(', ')}`];
+  };
+  return [...listed('starting', false), ...listed('connecting to', true)].join(', ');
+}
+
+function prepareApp(
+  apps: AppSteps,
+  { locks: [{ strategy, servers }], servers: { second } }: StartedGroup,
+): Promise<CallsRun> {
+  return apps.prepare(strategy, {
+    [strategy.backend]: servers.endpoints[0],
+    ...(second && { [second.backend]: second.servers.endpoints[0] }),
+  });
 }
 
 const labelsOf = ({ strategies }: LockGroup): string => strategies.map(({ label }) => label).join(', ');
@@ -123,10 +144,10 @@ export async function prepareLocks(
   group: StartedGroup,
   earlier: Pick<Rounds, 'lockTests' | 'evaluated'>,
 ): Promise<{ readonly locks: readonly LockUnderTest[]; readonly lockTests: LockTests }> {
-  const { context, subject, options, clock } = run;
-  const { plan, observer, signal, store } = context;
+  const { context, options, clock } = run;
+  const { plan, observer, signal, store, apps } = context;
   signal.throwIfAborted();
-  const prepared = await subject.prepare(group.locks[0], group.servers);
+  const prepared = apps && { callsRun: await prepareApp(apps, group) };
   const tests = options.searches === false ? earlier.lockTests : await testLocks(run, group, earlier.lockTests);
   const lockTests = await withGrantedLeases(run, group.locks, tests);
   const earlyEnd = plan.abortOnFail ? await import('./early-end.js') : null;

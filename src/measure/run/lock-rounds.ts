@@ -1,9 +1,14 @@
 /** The rounds of one lock after their records have been checked. */
 import type { Verdict } from '../../contract/index.js';
 import { isViolation } from '../../verify/checks/shared/run-checks.js';
-import type { LoggedTally } from '../../apps/load/figures.js';
+import type { LoggedRequests } from '../record/request-log.js';
 import type { KeyRequests } from '../record/key-log.js';
 import type { Histograms, MachineRound, Round } from '../record/round.js';
+
+/** What one worker has counted about the calls of an app. Only `src/apps/` knows its other fields. */
+export interface WorkerCalls {
+  readonly requests: readonly LoggedRequests[];
+}
 
 export interface EvaluatedRound {
   readonly round: Round;
@@ -13,7 +18,7 @@ export interface EvaluatedRound {
   readonly keyLogs: readonly (readonly KeyRequests[])[];
   readonly verdicts: readonly Verdict[];
   /** Missing for a lock. */
-  readonly calls?: { readonly tallies: readonly LoggedTally[]; readonly whyUnlearned: string | null };
+  readonly calls?: { readonly tallies: readonly WorkerCalls[]; readonly whyUnlearned: string | null };
   readonly harm: number;
   readonly refusedOperations: number;
 }

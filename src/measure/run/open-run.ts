@@ -8,12 +8,14 @@ import { isTempFolderInMemory } from '../../base/temp-folder.js';
 import { LockbenchError, type LoadShape, type Plan, type Workload } from '../../contract/index.js';
 import { faultsOf, refuseForeignServers } from '../../faults/shared/fault-needs.js';
 import { runsOfPlan } from '../../rules/failover-runs.js';
+import { appSubject, subjectOf, type Subject } from '../../rules/subject.js';
+import { loadAppPart } from '../../user-code/app-parts.js';
 import { loadPlugin } from '../../user-code/plugins.js';
 import { RunStore } from '../record/run-folder.js';
 import type { BenchmarkContext } from './round-spec.js';
 import { RunClock } from './run-clock.js';
 import type { BenchmarkOptions } from './run-options.js';
-import { stepsOf, type SubjectSteps } from './subject-steps.js';
+import type { OpenAppSteps } from './app-steps.js';
 
 /** Everything that the steps of one benchmark share. */
 export interface Run {
@@ -30,7 +32,7 @@ export interface Run {
    * user's own server.
    */
   readonly hostsReady: Promise<void>;
-  readonly subject: SubjectSteps;
+  readonly subject: Subject;
   readonly clock: RunClock;
   readonly startedAt: Date;
   readonly warnings: readonly string[];
@@ -52,15 +54,20 @@ export async function openRun(given: Plan, options: BenchmarkOptions): Promise<R
     folderName === undefined ? RunStore.create(out, given, startedAt, warn) : RunStore.inside(out, folderName, warn);
   store.writeJson('plan.json', given);
   const keys = keysOfRun(given.strategies, given.keyPrefix);
+  const plan = { ...given, strategies: runsOfPlan(given), keyPrefix: keys.keyPrefix };
+  const signal = options.signal ?? new AbortController().signal;
+  const subject = subjectOf(plan.strategies[0]);
+  const openApps = subject === appSubject && (await loadAppPart<OpenAppSteps>('run'));
   const context: BenchmarkContext = {
-    plan: { ...given, strategies: runsOfPlan(given), keyPrefix: keys.keyPrefix },
+    plan,
     store,
     observer,
-    signal: options.signal ?? new AbortController().signal,
+    signal,
     workload: await loadPlugin<Workload>('workload', given.workload),
     shape: await loadPlugin<LoadShape>('load shape', given.load),
     faults: await faultsOf(given),
     machines: options.machines ?? null,
+    ...(openApps && { apps: openApps(plan, observer, signal) }),
   };
   const { servers, image, persistence, postgresPersistence } = given;
   const needsProcesses = 'zonesMs' in given || context.faults.some(({ needs }) => needs.ownServers === true);
@@ -70,9 +77,8 @@ export async function openRun(given: Plan, options: BenchmarkOptions): Promise<R
   const hosts = new ServerHosts(settings);
   if (postgresPersistence !== undefined && isTempFolderInMemory())
     warn('the temporary folder is in memory, so fsync costs PostgreSQL nothing. Set TMPDIR to a folder on a disk');
-  const subject = stepsOf(context);
-  const clock = new RunClock(context.plan);
-  const { plan, faults } = context;
+  const clock = new RunClock(plan);
+  const { faults } = context;
   const hostsReady = hosts.all(plan.strategies).then((all) => refuseForeignServers(all, faults, 'zonesMs' in plan));
   // The promise can reject before a later step awaits it, which Node.js would report as an unhandled rejection.
   hostsReady.catch(() => {});

@@ -11,6 +11,7 @@ import type { RunStore } from '../record/run-folder.js';
 import { contendersInZones } from '../../rules/zones.js';
 import type { CpuWatch } from './cpu-watch.js';
 import { sum } from '../../base/sum.js';
+import type { AppSteps } from './app-steps.js';
 
 /** One phase of a run, such as the contended one. Plans and results store it under the name "measurement". */
 export type Phase = Measurement;
@@ -68,6 +69,8 @@ export interface BenchmarkContext {
   readonly faults: readonly Fault[];
   /** The other machines that run the workers. Null if the workers run on this machine. */
   readonly machines: Machines | null;
+  /** Missing in a benchmark of locks. */
+  readonly apps?: AppSteps;
 }
 
 /** Returns the load of the uncontended phase. It is a closed loop, also in a run with `--rate`. */

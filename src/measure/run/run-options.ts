@@ -3,7 +3,7 @@ import type { Observer } from '../../base/observer.js';
 import type { Addresses, ErrorTable, Result } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Machines } from '../machines/machines.js';
-import type { AppTests } from '../../apps/load/app-tests.js';
+import type { AppTests } from './app-steps.js';
 import type { CpuWatch } from './cpu-watch.js';
 import type { LockTests, Searches } from './own-locks.js';
 

@@ -1,7 +1,7 @@
 /** Keeps what the steps of a benchmark have returned. */
 import type { Environment, ErrorTable, RunResult } from '../../contract/index.js';
 import { mergeErrorTables, noErrors } from '../record/error-kinds.js';
-import type { AppTests } from '../../apps/load/app-tests.js';
+import type { AppTests } from './app-steps.js';
 import type { Checked } from './check-records.js';
 import type { Rounds } from './conclude.js';
 import { noRounds, withRound, type LockRounds } from './lock-rounds.js';

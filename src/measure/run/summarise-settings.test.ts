@@ -3,8 +3,10 @@ import { expect, it } from 'vitest';
 import type { FaultPlan, Topology } from '../../contract/index.js';
 import { series } from '../../reports/benchmark/testing.js';
 import type { LoggedTally } from '../../apps/load/figures.js';
-import { histogramOf, summaryOf, type RoundChanges, type Setting } from './evaluated.testing.js';
+import { histogramOf, summaryOf, usualPlan, type RoundChanges, type Setting } from './evaluated.testing.js';
 import { logOf } from './outages/slots.testing.js';
+import openAppSteps from '../../apps/parts/run.js';
+import { silent } from '../../base/observer.js';
 
 const withReplicas = (kind: Topology['kind'], more: Partial<Topology> = {}) => ({
   topology: { kind, nodes: 1, replicas: 2, ...more },
@@ -76,7 +78,8 @@ it('adds up the calls of all rounds, and draws those of the shown round', () => 
     } as unknown as LoggedTally;
     return { series: series([0, 0, 0, 0]), evaluated: { calls: { tallies: [tally], whyUnlearned: 'it threw' } } };
   };
-  const { calls, leftOut } = summaryOf([roundOf(30), roundOf(50)]).calls!;
+  const apps = openAppSteps(usualPlan, silent, new AbortController().signal);
+  const { calls, leftOut } = summaryOf([roundOf(30), roundOf(50)], { apps }).calls!;
   expect(calls).toMatchObject([{ name: 'pay', throughputHz: 20, requests: { asked: 80 } }]);
   expect(calls[0].series?.map(({ grants }) => grants)).toEqual([0, 0, 0, 30]);
   expect(leftOut[0]).toMatch(/: it threw$/);

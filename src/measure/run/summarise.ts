@@ -1,6 +1,5 @@
 import { isAbsolute, relative } from 'node:path';
 import {
-  type AppServer,
   type Counters,
   type ErrorTable,
   type FreeKey,
@@ -14,8 +13,7 @@ import {
 } from '../../contract/index.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { combineVerdicts, violationsOf } from '../../verify/checks/shared/run-checks.js';
-import { callsLoadOf } from '../../apps/load/figures.js';
-import { slotMsOf } from '../record/request-log.js';
+import type { AppSteps } from './app-steps.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import { topologyWithoutFaults } from './servers-in-use.js';
@@ -38,8 +36,6 @@ import { trafficOfRun } from './seen-traffic.js';
 import { combineBreakdowns } from './wait-breakdown.js';
 import { fairnessOf, localHandoffsOf } from './fairness.js';
 import { allRoundsOf, type EvaluatedRound, type LockRounds } from './lock-rounds.js';
-import { backendsOfApp } from '../../rules/subject.js';
-import { persistenceFor } from '../../backends/open-servers.js';
 import { leaseFieldsOf } from '../../rules/own-lease.js';
 import { roundPlanOf } from '../../rules/round-plan.js';
 import { sum } from '../../base/sum.js';
@@ -53,6 +49,7 @@ export function summarise(
   detectionPower: RunResult['detectionPower'],
   { persistence, durability }: Durability,
   harm: Harm | null,
+  apps?: AppSteps,
 ): RunResult {
   const { freeKey, freeLockUs } = uncontendedOf(free, plan.external[strategy.backend] === undefined);
   const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
@@ -191,21 +188,7 @@ export function summarise(
     freeKey,
     freeLockUs,
     lateHolders: late.length === 0 ? null : lateHoldersOf(late, roundPlanOf(plan, 'late', strategy).ttlMs),
-    ...(rounds[0]?.calls && {
-      calls: {
-        ...callsLoadOf(
-          rounds.flatMap(({ calls }) => calls!.tallies),
-          durationMs,
-          rounds[0].calls.whyUnlearned,
-          {
-            points: shown.round.series,
-            tallies: shown.calls!.tallies,
-            slotMs: slotMsOf(roundPlanOf(plan, shown.round.measurement, strategy)),
-          },
-        ),
-        servers: appServersOf(plan, strategy),
-      },
-    }),
+    ...(apps && rounds.length > 0 && { calls: apps.figuresOf(strategy, rounds, shown, durationMs) }),
     thresholds: [],
   };
 }
@@ -230,14 +213,6 @@ function errorsOf(
   // An adapter's errors on uncontended keys are the clearest ones, because none of them can mean a busy key.
   const uncontended = env === undefined ? [] : (free?.windows ?? []).map(({ result }) => result);
   return sumErrors([...rounds.map(({ round }) => round), ...uncontended]);
-}
-
-function appServersOf(plan: Plan, strategy: StrategyPlan): readonly AppServer[] {
-  return backendsOfApp(strategy).map((backend) => ({
-    backend,
-    isDelayed: plan.latencyMs.some(Boolean),
-    hasFsync: persistenceFor(backend, plan) === 'always',
-  }));
 }
 
 /** Returns the errors of all phases. From the late-release phase, only the servers' error replies count, because a correct lock may throw there. */

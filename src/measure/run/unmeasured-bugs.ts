@@ -1,7 +1,7 @@
 /** Keeps the bugs that the simulation has found, even if the run ends before their lock or file is measured. */
 import type { Result, RunResult, StrategyPlan } from '../../contract/index.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
-import type { AppTests } from '../../apps/load/app-tests.js';
+import type { AppTests } from './app-steps.js';
 import type { LockTests } from './own-locks.js';
 
 export function unmeasuredBugsOf(

@@ -2,8 +2,8 @@
 import { availableParallelism } from 'node:os';
 import type { Observer, Tick } from '../../base/observer.js';
 import { sum } from '../../base/sum.js';
-import { errorCodes, LockbenchError, type Plan, type Result } from '../../contract/index.js';
-import { appTestsOf } from '../../apps/load/app-tests.js';
+import { errorCodes, LockbenchError, type Plan, type Result, type RunResult } from '../../contract/index.js';
+import type { AppTests } from '../run/app-steps.js';
 import type { BenchmarkOptions, runBenchmark, testAdapters } from '../run/benchmark.js';
 import { CpuWatch } from '../run/cpu-watch.js';
 import { lockTestsOf, type LockTests } from '../run/own-locks.js';
@@ -101,4 +101,9 @@ export class Batches {
       return { settings, result: null, exitCode: errorCodes[error.code], why: error.message };
     }
   }
+}
+
+/** Returns the simulations of earlier runs, so that a sweep simulates each application test only once. */
+function appTestsOf(runs: readonly RunResult[]): AppTests {
+  return new Map(runs.flatMap(({ strategy, appTest }) => (appTest === undefined ? [] : [[strategy, appTest]])));
 }

@@ -21,18 +21,15 @@ import { watchWrites } from '../../rules/server-waits.js';
 import { checkOpenFiles } from '../../base/system-errors.js';
 import { placeIn, replaceExit } from '../../user-code/user-code.js';
 import { nodeFailuresSince } from '../record/counters.js';
-import { controlOf, windowIndex } from '../record/shared.js';
-import type { CallsTally } from '../../apps/load/session.js';
-import { serverUrl } from '../../backends/registry.js';
-import { currentErrors } from './error-log.js';
+import { controlOf } from '../record/shared.js';
+import { loadAppPart } from '../../user-code/app-parts.js';
 import { logInto } from './lock-log.js';
 import { LockTraffic } from '../../backends/lock-traffic.js';
 import { TraceRecorder } from './trace-recorder.js';
 import { mayPauseIn, type WorkerReport, type WorkerTask } from './protocol.js';
-import { randomOf, realEnv } from './worker-context.js';
+import { realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
-import type { CallMix } from '../../apps/load/mix.js';
-import { backendsOfApp } from '../../rules/subject.js';
+import type { CallMix } from './tally.js';
 import { ActivityWatch } from './activity-watch.js';
 import { Reconnects } from './reconnects.js';
 
@@ -77,7 +74,7 @@ export interface Connection {
   useFirstServer?(): void;
   close(): Promise<void>;
   /** Missing for a lock. */
-  tallyCalls?(): CallsTally;
+  tallyCalls?(): object;
   readonly mix?: CallMix;
 }
 
@@ -179,43 +176,13 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
   };
 }
 
+/** Loads the app of an application test into this worker. */
+export type ConnectApp = (task: WorkerTask) => Promise<Connection>;
+
 async function connectCalls(task: WorkerTask): Promise<Connection> {
-  const { plan, strategy, endpoints, index, shared } = task;
-  const { CallsSession } = await import('../../apps/load/session.js');
-  const { ResultSample } = await import('../../apps/load/results.js');
-  const run = strategy.callsRun!;
-  const { window } = controlOf(shared);
-  const backends = backendsOfApp(strategy);
-  const ownUrls = Object.fromEntries(endpoints.map((one, at) => [backends[at], serverUrl(one, backends[at])]));
+  const connectApp = await loadAppPart<ConnectApp>('worker');
   watchLockFile(task);
-  const session = await CallsSession.open({
-    app: {
-      file: strategy.file!,
-      calls: strategy.calls!,
-      folder: run.folder,
-      urls: { ...run.urls, ...ownUrls },
-    },
-    run,
-    keyPrefix: plan.keyPrefix,
-    callers: Array.from({ length: plan.contenders }, (_, at) => (plan.contenders - 1 - at) * plan.workers + index),
-    random: randomOf(task, 'calls'),
-    isEven: plan.load === 'rate',
-    ...(plan.comparesApps && { results: new ResultSample(randomOf(task, 'results')) }),
-    onErrorReply: (call, message) => currentErrors.log.reply(call, message),
-    isMeasured: (ns) => ns >= window[windowIndex.openNs] && ns < window[windowIndex.closeNs],
-  });
-  return {
-    session,
-    recorder: null,
-    clientOptions: {},
-    isFailedCommand: () => true,
-    hasJustBroken: () => true,
-    meter: () => () => ({ commands: null, roundTrips: null, nodeFailures: [], backlog: session.backlog() }),
-    settle: () => Promise.resolve(0),
-    close: () => session.close(),
-    mix: session,
-    tallyCalls: () => session.tally(),
-  };
+  return connectApp(task);
 }
 
 function watchLockFile({ logFile }: WorkerTask): void {

@@ -14,9 +14,8 @@ import type { WaitLog } from '../record/waits.js';
 import { canMeanBusy } from './error-causes.js';
 import { isBlockedSince } from './watch.js';
 import type { WorkerContext } from './worker-context.js';
-import type { ReleaseKind, Tally } from './tally.js';
+import type { CallRequest, ReleaseKind, Tally } from './tally.js';
 import { outcomeIndex, type OutcomeIndex } from '../record/request-log.js';
-import type { CallRequest } from '../../apps/load/mix.js';
 
 /**
  * Maximum delay in ms between the lock's own expiry check and the return of the acquire call. A longer delay suggests

@@ -13,7 +13,6 @@ import type {
   ReplayedRequests,
 } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
-import type { CallsTally } from '../../apps/load/session.js';
 import type { TrafficSample } from '../record/traffic.js';
 import type { Frame } from '../record/frame.js';
 import type { SharedBuffers } from '../record/shared.js';
@@ -215,8 +214,8 @@ export interface WorkerReport {
   readonly remarks: readonly string[];
   /** See `Tally.lostToOthers`. */
   readonly lostToOthers: readonly number[];
-  /** Missing for a lock. */
-  readonly calls?: CallsTally;
+  /** What the worker has counted about the calls of an app. Only `src/apps/` reads it. Missing for a lock. */
+  readonly calls?: object;
 }
 
 /**

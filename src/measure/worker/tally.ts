@@ -8,7 +8,6 @@ import { controlIndex, liveIndex, windowIndex, type Control, type WorkerColumns 
 import { outcomeIndex, RequestLog, slotMsOf, type OutcomeIndex } from '../record/request-log.js';
 import { UnservedSpans } from '../record/unserved-spans.js';
 import { ErrorLog } from './error-log.js';
-import type { CallMix, CallRequest } from '../../apps/load/mix.js';
 import type { MissedRequest } from './protocol.js';
 
 /** Result of a release. `error` means that the lock strategy threw an error. */
@@ -21,6 +20,19 @@ const unhandledTexts = {
   connection:
     'a connection broke, and the lock does not handle this error. This would crash your process. Listen for "error" on the pool and on each client',
 };
+
+export interface CallRequest {
+  /** An index into the `names` of the mix. */
+  readonly call: number;
+  /** Becomes true if the call ends without a lock that it has asked for. */
+  hasGivenUp: boolean;
+}
+
+export interface CallMix {
+  readonly names: readonly string[];
+  /** Chooses the call that the next `acquire` makes. */
+  next(isMeasured: boolean): CallRequest;
+}
 
 const lockRequest: CallRequest = { call: 0, hasGivenUp: false };
 

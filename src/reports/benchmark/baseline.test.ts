@@ -115,7 +115,7 @@ it('is inconclusive without counts, and hides no violation', () => {
 it('gives no verdict to reports that do not show the comparison', () => {
   const compared = against(counted(), counted());
   const stored = { result: compared, histograms: () => [] };
-  expect(checkedPage(compared, () => []).verdict).toMatchObject({
+  expect(checkedPage(compared).verdict).toMatchObject({
     status: { text: expect.not.stringContaining('against') },
   });
   expect(severalRunsPage([stored, stored]).verdict.kind).not.toBe('status');

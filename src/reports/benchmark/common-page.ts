@@ -48,6 +48,10 @@ export interface SubjectReport {
   verdict(result: Result): readonly string[];
   sweepSummary(all: Result): Summary;
   sweepTables(all: Result): readonly Table[];
+  /** Returns the tables and diagnostics of a sweep that belong to no single value of its options. Default: none */
+  sweepDetails?(runs: readonly RunResult[]): { readonly tables: readonly Table[]; readonly blocks: readonly Block[] };
+  /** Ranks the rows of one run of a sweep. Default: the sweep ranks its values instead */
+  ranking?(result: Result): readonly string[];
   findings(result: Result): readonly Block[];
 }
 

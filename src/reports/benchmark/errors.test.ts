@@ -19,7 +19,7 @@ it('wraps long messages, and adds the three most repeated lines of stderr', () =
     { count: 12, source: 'reply', during: null, message: 'NOPERM', code: 'NOPERM' },
   ];
   const logged = { kinds: ['a', 'b', 'c', 'd'].map((line) => ({ ...thrown(17, line), during: null })), otherCount: 0 };
-  const page = runPage(result([withErrors(...kinds)]), undefined, new Map([['ours', logged]]));
+  const page = runPage(result([withErrors(...kinds)]), { logLines: new Map([['ours', logged]]) });
   expect(table.render(page, style)).toContain(`
 Errors (ours)
 count  during   error                   where

@@ -21,6 +21,7 @@ import {
   type RunChanges,
 } from './testing.js';
 import { runPage } from './page.js';
+import appReport from '../../apps/parts/report.js';
 
 it.each<[RegExp, RunChanges]>([
   [/^1 server; no persistence .*; connected with ioredis 6\.0\.0$/, { resource: 'none', latencyMs: [0] }],
@@ -204,7 +205,7 @@ it.each([
     '16 clients in 4 threads made calls with 1 id for 10.0s (2 rounds). Together, they started 50.0 to 700 calls per second (--load rate).',
   ],
 ])('describes the load at a rate: case %#', (one, ...lines) =>
-  expect(runPage(result([one])).intro.slice(1)).toEqual(lines),
+  expect(runPage(result([one]), { appReport }).intro.slice(1)).toEqual(lines),
 );
 
 it('lists the locks with the same TTL together', () => {

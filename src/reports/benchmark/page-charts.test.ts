@@ -4,8 +4,9 @@ import type { Page, Timeline } from '../shared/page.js';
 import { runPage } from './page.js';
 import { control, fault, latency, point, result, round, run, series, type RunChanges } from './testing.js';
 import { appSubject, lockSubject } from '../../rules/subject.js';
+import appReport from '../../apps/parts/report.js';
 
-const pageOf = (...runs: RunResult[]): Page => runPage(result(runs));
+const pageOf = (...runs: RunResult[]): Page => runPage(result(runs), { appReport });
 const timelineIn = ({ blocks }: Page): Timeline | undefined => blocks.find((block) => block.kind === 'timeline');
 const ramp = { shape: 'rate', targetHz: 100, achievedHz: 300, rampToHz: 500 };
 

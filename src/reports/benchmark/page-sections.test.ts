@@ -17,8 +17,9 @@ import {
   withSetupWarnings,
 } from './testing.js';
 import { mainTables } from './lock-page.js';
+import appReport from '../../apps/parts/report.js';
 
-const pageOf = (...runs: RunResult[]): Page => runPage(result(runs));
+const pageOf = (...runs: RunResult[]): Page => runPage(result(runs), { appReport });
 const titlesOf = ({ blocks }: Page): string[] => blocks.map((one) => ('title' in one ? one.title : one.kind));
 const { environment } = result([]);
 const zones = { roundTripsMs: [1, 30], servers: [['primary'], []], raisedMs: {} };
@@ -105,7 +106,7 @@ describe('the sections', () => {
 
   it('of checked records have failures, then doubts, then checks without a result', () => {
     const verdicts = [undecided('overstay', 'it hung'), failed('accounting', 1, ['a gap']), failed('own', 1)];
-    const { blocks } = checkedPage(result([run('a', { verdicts })], withSetupWarnings('a file is missing')), () => []);
+    const { blocks } = checkedPage(result([run('a', { verdicts })], withSetupWarnings('a file is missing')));
     expect(blocks[0]).toMatchObject({ kind: 'diagnostic', name: '[own]' });
     expect(blocks.find((block) => block.kind === 'findings')?.findings.map(({ text }) => text)).toEqual([
       'the run is inconclusive, because a gap',

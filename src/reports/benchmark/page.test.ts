@@ -158,7 +158,7 @@ it('says where it ran, and how to repeat it', () => {
 });
 
 it('says nothing about speed if only the records are checked', () => {
-  const page = checkedPage(result([run('a')], withSetupWarnings('a file is missing')), () => []);
+  const page = checkedPage(result([run('a')], withSetupWarnings('a file is missing')));
   expect(textsOf(page)).toEqual([
     'No lock was held by two clients at the same time (31,204 acquires checked).',
     'Control run with no lock: 41 % of jobs overlapped, so violations are detectable.',

@@ -5,7 +5,7 @@ import type { Result, RunResult, StoredHistograms } from '../../contract/index.j
 import { appSubject, subjectOf } from '../../rules/subject.js';
 import { type Facts, type Page } from '../shared/page.js';
 import { safetyAnswer } from './answer.js';
-import { appReport } from '../../apps/reports/load/app-page.js';
+import { loadAppPart } from '../../user-code/app-parts.js';
 import { withBaselineAnswer } from './baseline.js';
 import { explained, findingsBlock, type SubjectReport } from './common-page.js';
 import { type LogLines } from './errors.js';
@@ -16,21 +16,31 @@ import { withUnmeasuredBugs } from './unmeasured-bugs.js';
 import { warningFindings } from './warnings.js';
 import { loadTestVerdict } from './load-test-verdict.js';
 
-/** Only `lockbench report` with several folders can mix locks and applications. */
-export function reportFor(runs: readonly RunResult[]): SubjectReport {
-  return runs.map(subjectOf).includes(appSubject) ? appReport : lockReport;
+const hasApp = (runs: readonly RunResult[]): boolean => runs.map(subjectOf).includes(appSubject);
+
+/** Returns the report of application tests, which a page of these runs needs. Undefined if all runs are of locks. */
+export async function loadAppReport(runs: readonly RunResult[]): Promise<SubjectReport | undefined> {
+  return hasApp(runs) ? await loadAppPart<SubjectReport>('report') : undefined;
 }
 
-/**
- * Creates the report of a run. `histograms` reads the recorded latencies from files, and is called only by formats that
- * need them. Pass `logLines` only for a page that a terminal prints, because logs can contain secrets.
- */
-export function runPage(
-  result: Result,
-  histograms: () => readonly StoredHistograms[] = () => [],
-  logLines?: LogLines,
-): Page {
-  const report = reportFor(result.runs);
+/** Chooses the report for these runs. Only `lockbench report` with several folders can mix locks and applications. */
+export function reportFor(runs: readonly RunResult[], appReport: SubjectReport | undefined): SubjectReport {
+  if (!hasApp(runs)) return lockReport;
+  if (appReport === undefined) throw new Error('the page of an application test needs the result of loadAppReport');
+  return appReport;
+}
+
+export interface PageSources {
+  /** Reads the recorded latencies from files, and is called only by formats that need them. Default: none */
+  readonly histograms?: () => readonly StoredHistograms[];
+  /** Only for a page that a terminal prints, because logs can contain secrets. Default: none */
+  readonly logLines?: LogLines | undefined;
+  /** The result of `loadAppReport`. */
+  readonly appReport?: SubjectReport | undefined;
+}
+
+export function runPage(result: Result, { histograms = () => [], logLines, appReport }: PageSources = {}): Page {
+  const report = reportFor(result.runs, appReport);
   const content = withUnmeasuredBugs(report.page(result, logLines), result);
   const assessment = assessResult(result);
   const parts = { ...result, assessment, conclusions: [], blocks: content.blocks };
@@ -39,12 +49,12 @@ export function runPage(
 }
 
 /** Creates the report of `bench check`, which contains only the results of the checks. */
-export function checkedPage(result: Result, histograms: () => readonly StoredHistograms[]): Page {
+export function checkedPage(result: Result, sources?: PageSources): Page {
   const checks: Facts = { kind: 'facts', title: 'Checks', facts: checkFacts(result) };
   const missing = warningFindings(result.recordedWarnings);
   const invalid = result.runs.flatMap(invalidityFindings);
   const findings = [...result.runs.flatMap(harmFindings), ...invalid, ...missing, ...undecidedFindings(result)];
-  const page = runPage(omit(result, 'baseline'), histograms);
+  const page = runPage(omit(result, 'baseline'), sources);
   const status = {
     verdict: assessResult(result).status,
     exitCode: result.exitCode,

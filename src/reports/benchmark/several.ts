@@ -4,6 +4,7 @@ import type { Page } from '../shared/page.js';
 import { omit } from '../../base/omit.js';
 import { noted } from '../shared/first-screen.js';
 import { failureAnswer, partialAnswer, tableNotes } from './answer.js';
+import type { SubjectReport } from './common-page.js';
 import { historyAnswer, historyTrends } from './history.js';
 import { designRisks, figureTexts, titleOf, untriedCaveats } from './overview.js';
 import { reportFor, runPage } from './page.js';
@@ -26,7 +27,7 @@ function jointExitCode(results: readonly Result[]): number {
  * Creates one report of several runs, with a row for each lock of each run. It does not say which lock is faster,
  * because the machine may have been busier during one of the runs.
  */
-export function severalRunsPage(stored: readonly StoredRun[]): Page {
+export function severalRunsPage(stored: readonly StoredRun[], appReport?: SubjectReport): Page {
   const originals = stored.map(({ result }) => result);
   const tagOf = runTags(originals);
   const renamed = stored.map(({ result, histograms }) => {
@@ -43,7 +44,7 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     };
   });
   const results = renamed.map(({ result }) => result);
-  const pages = results.map((result) => runPage(result));
+  const pages = results.map((result) => runPage(result, { appReport }));
   const all: Result = {
     ...omit(results[0], 'baseline'),
     partial: results.some(({ partial }) => partial),
@@ -55,14 +56,14 @@ export function severalRunsPage(stored: readonly StoredRun[]): Page {
     comparisons: [],
   };
   const chance = `These are ${results.length} separate runs, so small differences in speed between them may be noise.`;
-  const joint = runPage(all, () => renamed.flatMap(({ histograms }) => histograms()));
+  const joint = runPage(all, { histograms: () => renamed.flatMap(({ histograms }) => histograms()), appReport });
   const answer = [...failureAnswer(all.runs), ...partialAnswer(all), ...historyAnswer(originals)];
   const overview = {
     title: titleOf(
       `${results.length} runs of`,
       originals.flatMap(({ runs }) => runs),
     ),
-    statements: [...reportFor(all.runs).verdict(all), ...answer, ...figureTexts(all.runs)],
+    statements: [...reportFor(all.runs, appReport).verdict(all), ...answer, ...figureTexts(all.runs)],
     risks: designRisks(all.runs),
     caveats: [chance, ...untriedCaveats(all.runs)],
   };

@@ -378,10 +378,7 @@ it('has the diagram in all reports but the short one, and in that of `lockbench 
   const style = { columns: 80, colour: false };
   const brief = table.render(page, { ...style, brief: true });
   const full = table.render(page, style);
-  const checked = table.render(
-    checkedPage(resultWithFaults(), () => []),
-    style,
-  );
+  const checked = table.render(checkedPage(resultWithFaults()), style);
   const texts = [brief, full, checked, markdown.render(page), html.render(page)];
   expect(texts.map((text) => text.includes(' acquires the lock until'))).toEqual([false, true, true, true, true]);
   expect(texts.map((text) => text.split('redlock, 4 times').length - 1)).toEqual([1, 1, 1, 1, 1]);

@@ -113,7 +113,8 @@ describe('the charts', () => {
   const histograms = Object.fromEntries(latencyNames.map((name) => [name, encodeHistogram(histogram)]));
   const storedOf = ({ strategy }: RunResult) =>
     ({ strategy, round: 1, unit: 'ns', startMs: 0, durationMs: 1000, histograms }) as StoredHistograms;
-  const htmlOf = (...runs: RunResult[]): string => html.render(runPage(compared(...runs), () => runs.map(storedOf)));
+  const htmlOf = (...runs: RunResult[]): string =>
+    html.render(runPage(compared(...runs), { histograms: () => runs.map(storedOf) }));
   const chartIn = (page: string, label: string): string =>
     new RegExp(`<svg[^>]*aria-label="${label}[^]*?</svg>`).exec(page)![0];
 

@@ -1,10 +1,7 @@
 /** Builds the report of `compare --against` from the parts that differ between a lock and an application test. */
 import { withFullStop } from '../../base/command-line.js';
-import type { AgainstDocument } from '../../measure/compare/against-document.js';
-import type { CallsAgainstDocument } from '../../apps/compare/document.js';
-import { ofKind, type Comparison } from '../../measure/compare/checks/checks.js';
-import type { CallsCheck } from '../../apps/compare/checks.js';
-import type { LockCheck } from '../../measure/compare/checks/of-lock.js';
+import type { RevisionDocument } from '../../measure/compare/against-document.js';
+import { ofKind, type Check, type Comparison, type ThresholdCheck } from '../../measure/compare/checks/checks.js';
 import { changeTable, countMarked, type ChangeGroup } from '../shared/changes.js';
 import type { LabelledLine } from '../shared/diagnostic-blocks.js';
 import { gateStatus, summaryText, withGateAnswer, type GateParts } from '../shared/gate-words.js';
@@ -43,8 +40,8 @@ interface RevisionParts
 }
 
 export function revisionPage(
-  document: AgainstDocument | CallsAgainstDocument,
-  comparison: Comparison<LockCheck | CallsCheck>,
+  document: RevisionDocument,
+  comparison: Comparison<Check | ThresholdCheck>,
   parts: RevisionParts,
 ): Page {
   const { strategy, revision, exitCode, folder, startedAt, partial, isIdentical, whyNoBaseline } = document;

@@ -15,7 +15,7 @@ const histograms = Object.fromEntries(latencyNames.map((name) => [name, encodeHi
 const stored = { strategy: 'a', round: 1, unit: 'ns', startMs: 0, durationMs: 1000, histograms } as StoredHistograms;
 
 const firstHeading = (one: Result): string | undefined =>
-  /<h[23][^>]*>([^<]*)/.exec(html.render(runPage(one, () => [stored])))?.[1];
+  /<h[23][^>]*>([^<]*)/.exec(html.render(runPage(one, { histograms: () => [stored] })))?.[1];
 const steady = series([9, 9, 9, 9, 9, 9]);
 
 it('starts with the course of a lock only if a fault hit it', () => {

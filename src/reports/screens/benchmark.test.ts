@@ -42,14 +42,9 @@ it.each([table, markdown, html])(
 );
 
 it('lockbench check shows the bug that the simulation found', () => {
-  const page = checkedPage(resultOf('benchmark-bug'), () => []);
+  const page = checkedPage(resultOf('benchmark-bug'));
   expect(printed(table, page)).toMatch(/^FAIL {2}lock: [^]*^bug \[late-release]/m);
-  expect(
-    printed(
-      table,
-      checkedPage(resultOf('benchmark-default'), () => []),
-    ),
-  ).toMatch(/^PASS {2}redlock: /);
+  expect(printed(table, checkedPage(resultOf('benchmark-default')))).toMatch(/^PASS {2}redlock: /);
 });
 
 it('the last line of a pass says if mutual exclusion was not tested', () => {

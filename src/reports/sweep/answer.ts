@@ -14,7 +14,7 @@ import { hasPassed, throughputOf } from '../benchmark/run-facts.js';
 import { unrankedTexts } from '../benchmark/speed.js';
 import { capitalised } from '../shared/text.js';
 import { measuredLocks, resultsOf, type Measured } from './measured.js';
-import { appsRanking } from '../../apps/reports/load/apps-ranking.js';
+import type { SubjectReport } from '../benchmark/common-page.js';
 import { hasGoal, assessValue } from './results.js';
 
 /** A sentence counts its further values after this many. */
@@ -97,9 +97,9 @@ function bestTexts(measured: readonly Measured[]): readonly string[] {
 }
 
 /** Ranks the application tests of each run, because the question is which design wins at which load. */
-function rankingsOf(sweep: Sweep): readonly string[] {
+function rankingsOf(sweep: Sweep, report: Pick<SubjectReport, 'ranking'>): readonly string[] {
   return resultsOf(sweep).flatMap(({ settings, result }) => {
-    const texts = appsRanking(result);
+    const texts = report.ranking?.(result) ?? [];
     return texts.length === 0 ? [] : `With ${settingsText(settings)}: ${texts.join(' ')}`;
   });
 }
@@ -111,7 +111,7 @@ export interface SweepAnswer {
   readonly missing: readonly string[];
 }
 
-export function sweepAnswer(sweep: Sweep): SweepAnswer {
+export function sweepAnswer(sweep: Sweep, report: Pick<SubjectReport, 'ranking'> = {}): SweepAnswer {
   const locks = [...measuredLocks(sweep)];
   const runs = locks.flatMap(([, measured]) => measured.map(({ run }) => run));
   const forEachLock = (textsOf: (measured: readonly Measured[]) => readonly string[]): readonly string[] =>
@@ -128,7 +128,7 @@ export function sweepAnswer(sweep: Sweep): SweepAnswer {
   const missing = sweep.runs.filter(({ result }) => result === null);
   return {
     verdicts: hasGoal(runs) || !runs.every(hasPassed) ? forEachLock((measured) => [outcomeText(measured)]) : [],
-    best: isAppComparison ? rankingsOf(sweep) : bestValues,
+    best: isAppComparison ? rankingsOf(sweep, report) : bestValues,
     missing: missing.length === 0 ? [] : [`Not measured: ${valuesText(missing)}.`],
   };
 }

@@ -12,7 +12,7 @@ import { settingsText } from '../../measure/sweeps/runs.js';
 import { type Sweep } from '../../measure/sweeps/sweep.js';
 import { isTuning } from '../../measure/sweeps/tuning.js';
 import { csvTableOf } from '../benchmark/columns.js';
-import { factsBlock } from '../benchmark/common-page.js';
+import { factsBlock, type SubjectReport } from '../benchmark/common-page.js';
 import { sharedRetryHeading } from '../benchmark/loads.js';
 import { designRisks, loadTexts, titleOf, untriedCaveats } from '../benchmark/overview.js';
 import { runPage } from '../benchmark/page.js';
@@ -31,17 +31,17 @@ const noiseRemark = 'Each value was measured in a separate run, so small differe
 
 const factOf = (settings: Settings, text: string): Fact => ({ labels: [settingsText(settings)], text });
 
-export function sweepPage(sweep: Sweep): Page {
+export function sweepPage(sweep: Sweep, appReport?: SubjectReport): Page {
   const { options, runs, seed, exitCode, partial, folder, startedAt } = sweep;
   const results = resultsOf(sweep);
   const finished = runs.filter((run) => run.exitCode !== null).length;
-  const pages = results.map(({ settings, result }) => runPage(withSettings(result, settings)));
+  const pages = results.map(({ settings, result }) => runPage(withSettings(result, settings), { appReport }));
   const csvTables = results.map(({ result }) => csvTableOf(result));
   const missing = runs
     .filter(({ exitCode: code, result }) => code !== null && result === null)
     .map(({ settings, why }) => factOf(settings, why));
   const folders = results.map(({ settings, result }) => factOf(settings, result.folder ?? 'not stored'));
-  const usual = reportOfRows(sweep);
+  const usual = reportOfRows(sweep, appReport);
   const locks = results.at(0)?.result.runs ?? [];
   const tunes = isTuning(
     options,

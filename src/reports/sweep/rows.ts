@@ -3,7 +3,7 @@ import { exitCodes, type Result, type RunResult } from '../../contract/index.js'
 import { hasFailed } from '../../measure/metrics/assessment.js';
 import type { Sweep } from '../../measure/sweeps/sweep.js';
 import { failureAnswer, tableNotes } from '../benchmark/answer.js';
-import { explained } from '../benchmark/common-page.js';
+import { explained, type SubjectReport } from '../benchmark/common-page.js';
 import { errorTables } from '../benchmark/errors.js';
 import { thresholdFacts } from '../benchmark/facts.js';
 import { failoverSummary } from '../benchmark/failover-answer.js';
@@ -18,9 +18,6 @@ import { isValid, measuredLocks, resultsOf, settingText, withSettings } from './
 import { lacksRecords } from '../../measure/metrics/status.js';
 import { searchAnswer } from './rate-answer.js';
 import { formatCount } from '../../base/units.js';
-import { resultsTables } from '../../apps/reports/load/apps-table.js';
-import { simulationWarnings } from '../../apps/reports/load/apps-page.js';
-import { simulatedLocks } from '../benchmark/simulated.js';
 import type { OverviewParts } from '../benchmark/load-test-verdict.js';
 import { hasGoal, valueResultsTable } from './results.js';
 import { optionHeading } from '../../rules/env-values.js';
@@ -29,12 +26,12 @@ import { optionHeading } from '../../rules/env-values.js';
 const mostProblems = 8;
 const noRun = ['No run has finished yet.'];
 
-function summaryOfSweep(sweep: Sweep, all: Result): Summary {
+function summaryOfSweep(sweep: Sweep, all: Result, report: SubjectReport): Summary {
   const { runs } = all;
   const broken = failureAnswer(runs.filter(hasFailed));
   if (sweep.thresholds !== undefined) return { answer: [...broken, ...searchAnswer(sweep)], notes: tableNotes(runs) };
   if (failoverRuns(runs).length > 0) return failoverSummary(all, failoverRuns(runs));
-  const { answer, notes } = reportFor(runs).sweepSummary(all);
+  const { answer, notes } = report.sweepSummary(all);
   return {
     answer: answer.slice(0, mostProblems),
     notes: [...notes, ...noted('in full report', answer.slice(mostProblems))],
@@ -82,10 +79,10 @@ interface SweepConclusions extends Required<Pick<OverviewParts, 'statements' | '
   readonly conclusions: readonly string[];
 }
 
-function conclusionsOf(sweep: Sweep, all: Result, { answer }: Summary): SweepConclusions {
+function conclusionsOf(sweep: Sweep, all: Result, { answer }: Summary, report: SubjectReport): SweepConclusions {
   if (sweep.thresholds !== undefined) return { conclusions: [], statements: answer, coversWarning: false };
-  const { verdicts, best, missing } = sweepAnswer(sweep);
-  const reasons = sweep.exitCode === exitCodes.ok ? reportFor(all.runs).verdict(all) : [];
+  const { verdicts, best, missing } = sweepAnswer(sweep, report);
+  const reasons = sweep.exitCode === exitCodes.ok ? report.verdict(all) : [];
   const headline = [...verdicts, ...missing].join(' ');
   return {
     conclusions: [...verdicts, ...best, ...missing],
@@ -96,7 +93,7 @@ function conclusionsOf(sweep: Sweep, all: Result, { answer }: Summary): SweepCon
 
 export interface SweepRows extends Pick<Page, 'answer' | 'notes' | 'blocks' | 'thresholdBars'>, SweepConclusions {}
 
-export function reportOfRows(sweep: Sweep): SweepRows {
+export function reportOfRows(sweep: Sweep, appReport?: SubjectReport): SweepRows {
   const results = resultsOf(sweep).map(({ settings, result }) => withSettings(result, settings));
   const runs = results.flatMap((result) => result.runs);
   if (runs.length === 0) return { answer: noRun, statements: noRun, conclusions: [], coversWarning: false, blocks: [] };
@@ -105,22 +102,23 @@ export function reportOfRows(sweep: Sweep): SweepRows {
     runs,
     recordedWarnings: results.flatMap(({ recordedWarnings }) => recordedWarnings),
   };
-  const report = reportFor(runs);
+  const report = reportFor(runs, appReport);
   const [main, ...others] = report.sweepTables(all);
   const measured = results.flatMap((result) => result.runs.map((run) => ({ run, isIncomplete: lacksRecords(result) })));
   const verdicts = sweep.thresholds === undefined && hasGoal(runs) ? [valueResultsTable(measured)] : [];
   const [first, ...labelled] = [withClients(main, sweep, runs), ...others, ...verdicts].map((table) =>
     withValueLabels(table, sweep, runs),
   );
+  const details = report.sweepDetails?.(runs) ?? { tables: [], blocks: [] };
   const blocks: Block[] = [
-    ...explained(runs, [withRecording(first, runs), ...labelled, ...resultsTables(runs), ...errorTables(runs)], true),
-    ...simulationWarnings(simulatedLocks(runs, true)),
+    ...explained(runs, [withRecording(first, runs), ...labelled, ...details.tables, ...errorTables(runs)], true),
+    ...details.blocks,
   ];
   const facts = thresholdFacts(all);
   // The search for the highest rate overloads the lock on purpose.
   const isDetail = sweep.thresholds !== undefined;
   if (facts.length > 0) blocks.push({ kind: 'facts', title: 'Thresholds', facts, isDetail });
   blocks.push(...report.findings(all).map((block) => ({ ...block, isDetail })));
-  const summary = summaryOfSweep(sweep, all);
-  return { ...summary, ...conclusionsOf(sweep, all, summary), blocks, ...thresholdBarsOf(labelledRuns(sweep)) };
+  const summary = summaryOfSweep(sweep, all, report);
+  return { ...summary, ...conclusionsOf(sweep, all, summary, report), blocks, ...thresholdBarsOf(labelledRuns(sweep)) };
 }

@@ -40,7 +40,7 @@ import {
   summaryOfApps,
 } from './apps-page.js';
 import { appsRanking, pacingTexts } from './apps-ranking.js';
-import { appHeading, appLatencyText, appsTable, sameResultsText } from './apps-table.js';
+import { appHeading, appLatencyText, appsTable, resultsTables, sameResultsText } from './apps-table.js';
 import { bugAnswer, simulatedLocks } from '../../../reports/benchmark/simulated.js';
 import { uncheckedDataTexts } from '../../../reports/benchmark/exit-line.js';
 import { withFullStop } from '../../../base/command-line.js';
@@ -133,6 +133,8 @@ export const appReport: SubjectReport = {
   },
   sweepSummary,
   sweepTables: ({ runs }) => [appsTable(runs, true)],
+  sweepDetails: (runs) => ({ tables: resultsTables(runs), blocks: simulationWarnings(simulatedLocks(runs, true)) }),
+  ranking: appsRanking,
   findings: (result) => findingsBlock(warningsOf(result)),
 };
 

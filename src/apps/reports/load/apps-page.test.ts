@@ -8,6 +8,7 @@ import { call, key, shop } from './call-figures.testing.js';
 import { runPage } from '../../../reports/benchmark/page.js';
 import { severalRunsPage } from '../../../reports/benchmark/several.js';
 import { fault, result, type RunChanges } from '../../../reports/benchmark/testing.js';
+import { appReport } from './app-page.js';
 
 const clean: AppTest = { findings: [], whyUntested: null, skipped: [] };
 const race: LockFinding = { name: 'race', isMistake: true, calls: ['sell'], text: 'an update is lost' };
@@ -49,7 +50,7 @@ function compared(...runs: RunResult[]): Result {
 }
 
 const style = { columns: 100, colour: false, brief: true };
-const screenOf = (of: Result): string => table.render(runPage(of), style).replace(/\s+/g, ' ');
+const screenOf = (of: Result): string => table.render(runPage(of, { appReport }), style).replace(/\s+/g, ' ');
 const [fast, slow] = [
   [3000, 3050, 2950],
   [300, 305, 298],
@@ -138,7 +139,10 @@ it('labels stored runs of single files, and ranks none', () => {
     { ...shop({}, { throughputHz: 8340 }), strategy: 'update' },
   ];
   const screen = table.render(
-    severalRunsPage(stored.map((run) => ({ result: result([run]), histograms: () => [] }))),
+    severalRunsPage(
+      stored.map((run) => ({ result: result([run]), histograms: () => [] })),
+      appReport,
+    ),
     style,
   );
   expect(screen).toMatch(/row +824 .*not tested\n +update +8,340 /);

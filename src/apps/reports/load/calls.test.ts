@@ -15,8 +15,10 @@ import {
   undecided,
   type RunChanges,
 } from '../../../reports/benchmark/testing.js';
+import { appReport } from './app-page.js';
 
-const pageOf = (more: Partial<CallsLoad>, changes: RunChanges = {}): Page => runPage(result([shop(more, changes)]));
+const pageOf = (more: Partial<CallsLoad>, changes: RunChanges = {}): Page =>
+  runPage(result([shop(more, changes)]), { appReport });
 
 it('puts each figure into its own cell, and weighs the parts by the number of calls', () => {
   const pay = call('pay', { lockWait: 2000, poolWait: 400, database: 3000, rest: 600 });

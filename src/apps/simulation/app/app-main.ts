@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { Server } from 'node:http';
 import { answerRequests } from '../../../user-code/child-process.js';
 import { documentPath } from '../../../base/documents.js';
-import { copyOfGiven, loadCalls, plainData, type LoadedCalls } from '../../../user-code/calls-file.js';
+import { copyOfGiven, loadCalls, plainData, type LoadedCalls } from '../../load-calls.js';
 import { messageOf, thrownOf } from '../../../user-code/app-errors.js';
 import { effect, handleEffects } from '../../../user-code/effect.js';
 import { unguarded } from '../../../user-code/guard/file-guard.js';

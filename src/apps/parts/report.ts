@@ -1,0 +1,1 @@
+export { appReport as default } from '../reports/load/app-page.js';
