@@ -7,7 +7,7 @@ const root = join(import.meta.dirname, '../..');
 const privateWord =
   /^(stor(y|ies)|plots?|play(ed|er)?|tell(er|ing)?|told|mistakes?|cures?|judge(d|ment)?|excuse[sd]?|crowds?|contestants?|stud(y|ies)|relays?)$/i;
 /** The animations in the browser do play stories, a timeline has a plot, and `earlier` keeps the older exports. */
-const exempt = /player|debate|payment|shared\/timeline/;
+const exempt = /player|debate|shared\/timeline/;
 /** A variable may have the name of the stored field or the option that it stands for. `tell` sends a message. */
 const fieldNames = new Set(
   'story stories mistake mistakes newMistakes oldMistakes cure cures excuse contestants relay study tell told'.split(

@@ -21,8 +21,6 @@ export type * from './evidence.js';
 export * from './fault.js';
 export * from './check.js';
 export * from './result.js';
-export * from './debate.js';
-export * from './payment.js';
 export * from './scene.js';
 export * from './simulation.js';
 export type * from './error-table.js';

@@ -26,7 +26,10 @@ export default {
     const { title, blocks, repeat, folder, suites, csvTable } = page;
     const labels = suites.map(({ name }) => name);
     const hasAnimations = blocks.some(hasScene);
-    const scripts = [script, ...(hasAnimations ? [browserScript('stories')] : [])];
+    const scripts = [
+      script,
+      ...(hasAnimations ? [browserScript(new URL('./player/stories.js', import.meta.url))] : []),
+    ];
     const { text } = html`<!doctype html>
       <html lang="en">
         <meta charset="utf-8" />

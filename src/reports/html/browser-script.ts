@@ -2,11 +2,8 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 
-/**
- * Concatenates a browser module and its imports. They share one scope, so their top-level names must be unique.
- * @param name The entry module in `src/reports/player`
- */
-export function browserScript(name: 'debate' | 'stories'): string {
+/** Concatenates a browser module and its imports. They share one scope, so their top-level names must be unique. */
+export function browserScript(entry: URL): string {
   const texts = new Map<string, string>();
   const add = (file: URL): void => {
     if (texts.has(file.href)) return;
@@ -17,7 +14,7 @@ export function browserScript(name: 'debate' | 'stories'): string {
     // Adds the file's code after the code of its imports, so that the imports run first.
     texts.set(file.href, code.replace(/^import .*$/gm, '').replace(/^export /gm, ''));
   };
-  add(new URL(`../player/${name}.js`, import.meta.url));
+  add(entry);
   return `(() => {${[...texts.values()].join('')}})();`;
 }
 

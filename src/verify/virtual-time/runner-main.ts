@@ -8,15 +8,7 @@ import { answerRequests, failOnEndlessLoop, failRequest } from '../../user-code/
 import { loadLockModule, lockModuleOf, pluginIn } from '../../user-code/lock-file.js';
 import { quickCopiesOf } from '../../user-code/quick-copies.js';
 import { folderInRevision } from '../../user-code/revision-folder.js';
-import type {
-  Costs,
-  Leak,
-  LoadFigures,
-  LoadTrial,
-  PaymentChoice,
-  PaymentStory,
-  StrategyPlan,
-} from '../../contract/index.js';
+import type { Costs, Leak, LoadFigures, LoadTrial, StrategyPlan } from '../../contract/index.js';
 import type { TestCaseOptions, TraceOptions } from '../findings/findings.js';
 import type { TracedRun } from '../findings/traced-run.js';
 import type { StrictRules } from '../test-cases/evaluate.js';
@@ -50,8 +42,7 @@ export type RunnerRequest =
   | { readonly kind: 'costs'; readonly scope: CostScope }
   | { readonly kind: 'stalls' | 'leaks' }
   | { readonly kind: 'growth'; readonly only: readonly string[] | undefined }
-  | { readonly kind: 'load'; readonly trial: LoadTrial }
-  | { readonly kind: 'pay'; readonly choice: PaymentChoice };
+  | { readonly kind: 'load'; readonly trial: LoadTrial };
 
 export type RunnerAnswer =
   /** The field `clients` contains the version of each Redis client library that the lock uses. */
@@ -66,8 +57,7 @@ export type RunnerAnswer =
   | { readonly kind: 'stalls'; readonly stalls: Stalls }
   | { readonly kind: 'growth'; readonly growth: Growth }
   | { readonly kind: 'leaks'; readonly leaks: readonly Leak[] | string }
-  | { readonly kind: 'loaded'; readonly figures: LoadFigures | string }
-  | { readonly kind: 'paid'; readonly story: PaymentStory };
+  | { readonly kind: 'loaded'; readonly figures: LoadFigures | string };
 
 interface PackageFile {
   readonly name: string;
@@ -164,8 +154,6 @@ async function answer(request: RunnerRequest): Promise<RunnerAnswer> {
     case 'load':
       if (request.trial.recorded) await runner!.prepareQuickLoad();
       return { kind: 'loaded', figures: await runLoad(runner!.costSetup, request.trial) };
-    case 'pay':
-      return { kind: 'paid', story: await runner!.pay(request.choice) };
   }
 }
 

@@ -5,7 +5,7 @@
 import { loadLimitMs } from '../../user-code/load-limit.js';
 import { unshare, unsharedPackages } from '../../user-code/unshared-packages.js';
 import { seededRandom } from '../../base/random.js';
-import type { LockModule, PaymentChoice, PaymentStory, StrategyPlan } from '../../contract/index.js';
+import type { LockModule, StrategyPlan } from '../../contract/index.js';
 import { changeOf, type FixPlan } from '../findings/fix.js';
 import { keptText } from '../findings/describe.js';
 import type { TestCaseOptions as Asked, TraceOptions } from '../findings/findings.js';
@@ -20,13 +20,12 @@ import type { StoredKey } from '../test-cases/history.js';
 import { lockNames, type TestCase } from '../test-cases/test-case.js';
 import { CostStage, type CostSetup } from './costs/cost-stage.js';
 import { speedUpNodeRedis } from './node-redis-classes.js';
-import { Payment } from './payment.js';
 import { notSimulated } from './refusal.js';
 import { clientFolders, watchClients } from './senders.js';
 import { mostConnections, type ServerLink } from './server-link.js';
 import { VirtualStage } from './virtual-stage.js';
 import { SimProcess, type TimedEvent } from './virtual-time.js';
-import { virtualUrls, World } from './world.js';
+import { World } from './world.js';
 
 export interface RunnerOptions {
   readonly strategy: StrategyPlan;
@@ -336,28 +335,5 @@ export class TestCaseRunner {
     if (hasSocket() || time.hasEventsOf(process)) this.#isStateful = true;
     else this.#modules.set(process.number, module);
     return module;
-  }
-
-  async pay(choice: PaymentChoice): Promise<PaymentStory> {
-    const world = this.#world;
-    const hasReplicas = world.servers.length > this.#facts.servers;
-    world.reset(seededRandom(0, 'story'));
-    const { time, servers } = world;
-    if (hasReplicas) servers[0]!.replicas = servers.length - 1;
-    const module = await this.options.load();
-    const payment = new Payment({
-      choice,
-      time,
-      servers,
-      hasReplicas,
-      processes: [new SimProcess(1), new SimProcess(2)],
-      lockKey: this.#facts.keys[0] ?? null,
-      random: () => world.random(),
-      open: () => module({ urls: virtualUrls(servers.length) }),
-    });
-    payment.begin();
-    await world.run(() => payment.isOver);
-    await world.end();
-    return { paid: payment.paid, hasRefusal: payment.hasRefusal, scene: payment.scene.scene() };
   }
 }

@@ -3,15 +3,7 @@ import type { CostScope } from './costs/costs.js';
 import { RequestChild } from '../../user-code/child-process.js';
 import { loadLimitMs } from '../../user-code/load-limit.js';
 import { serverVariables } from '../../user-code/server-variables.js';
-import type {
-  Costs,
-  Leak,
-  LoadFigures,
-  LoadTrial,
-  PaymentChoice,
-  PaymentStory,
-  StrategyPlan,
-} from '../../contract/index.js';
+import type { Costs, Leak, LoadFigures, LoadTrial, StrategyPlan } from '../../contract/index.js';
 import type { TestCaseOptions, TraceOptions } from '../findings/findings.js';
 import type { TracedRun } from '../findings/traced-run.js';
 import type { LockProfile } from '../test-cases/history.js';
@@ -247,11 +239,6 @@ export class VirtualRunner implements Runner {
   async leaks(): Promise<readonly Leak[]> {
     const { leaks } = await (await this.#first.process()).ask({ kind: 'leaks' }, limitMs(), 'leaks');
     return typeof leaks === 'string' ? [] : leaks;
-  }
-
-  /** Runs the demonstration in which two workers try to charge the same bill. */
-  async pay(choice: PaymentChoice): Promise<PaymentStory> {
-    return (await (await this.#first.process()).ask({ kind: 'pay', choice }, limitMs(), 'paid')).story;
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,7 @@
 /** Records a simulation as a timeline chart. The chart has one row for each client and each server. */
-import type { Scene, SceneBar, SceneLane, SceneMark, SceneStep, SceneTone } from '../../contract/index.js';
-import type { Network } from './network.js';
-import type { VirtualTime } from './virtual-time.js';
+import type { Scene, SceneBar, SceneLane, SceneMark, SceneStep, SceneTone } from '../../src/contract/index.js';
+import type { Network } from '../../src/verify/virtual-time/network.js';
+import type { VirtualTime } from '../../src/verify/virtual-time/virtual-time.js';
 
 /** A mutable `SceneBar`: one time span in the timeline chart. */
 export type OpenBar = { -readonly [Key in keyof SceneBar]: SceneBar[Key] };

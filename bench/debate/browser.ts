@@ -1,8 +1,8 @@
 /// <reference lib="dom" />
 /** Browser code of the interactive page about Redlock's safety. It has five guided rounds, followed by free play. */
-import { choiceKey, type DebateChoice, type DebateStories, type DebateStory } from '../../contract/debate.js';
-import { create, createButton } from './dom.js';
-import { ScenePlayer } from './player.js';
+import { choiceKey, type DebateChoice, type DebateStories, type DebateStory } from './choices.js';
+import { create, createButton } from '../../src/reports/player/dom.js';
+import { ScenePlayer } from '../../src/reports/player/player.js';
 
 type Lever = 'lock' | 'worker' | 'server' | 'bank';
 type State = Readonly<Record<Lever, string>>;

@@ -1,5 +1,6 @@
 /** Explains the outcome of each story on the web page about Redlock's safety, with a command that reproduces it. */
-import { billDollars, type DebateChoice, type DebateVerdict, type PaymentStory } from '../../contract/index.js';
+import type { DebateChoice, DebateVerdict } from './choices.js';
+import { billDollars, type PaymentStory } from './payment-choice.js';
 
 const kleppmann = 'https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html';
 const sanfilippo = 'http://antirez.com/news/101';

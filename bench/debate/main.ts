@@ -4,12 +4,12 @@
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { recordDebate } from '../src/cli/record-debate.js';
-import { debatePage } from '../src/reports/debate/page.js';
-import { findChromium, openBrowser } from '../src/reports/html/browser.testing.js';
+import { recordDebate } from './record.js';
+import { debatePage } from './page.js';
+import { findChromium, openBrowser } from '../../src/reports/html/browser.testing.js';
 
-const file = new URL('../../docs/debate.html', import.meta.url);
-const picture = fileURLToPath(new URL('../../docs/debate.png', import.meta.url));
+const file = new URL('../../../docs/debate.html', import.meta.url);
+const picture = fileURLToPath(new URL('../../../docs/debate.png', import.meta.url));
 /** URL fragment for the screenshot. It selects the story in which a paused worker charges the customer twice. */
 const shown = 'round=1&lock=redlock&worker=before-charge&server=none&bank=all';
 

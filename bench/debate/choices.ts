@@ -1,5 +1,5 @@
 /** Data for the interactive page "Charge the customer twice", which illustrates the debate about Redlock's safety. */
-import type { PaymentChoice, PaymentStory } from './payment.js';
+import type { PaymentChoice, PaymentStory } from './payment-choice.js';
 
 export type DebateLock = 'redlock' | 'single' | 'failover';
 

@@ -1,5 +1,5 @@
 /** Types for a simulated example in which two workers try to charge a customer for the same bill. */
-import type { Scene } from './scene.js';
+import type { Scene } from '../../src/contract/scene.js';
 
 /**
  * The moment at which the first worker (A) stalls.

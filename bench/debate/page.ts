@@ -1,9 +1,9 @@
 /** Builds the interactive web page about Redlock's safety ("Charge the customer twice") as one offline HTML file. */
-import type { DebateStories } from '../../contract/index.js';
-import { browserScript, policyFor } from '../html/browser-script.js';
-import { html, Markup } from '../html/markup.js';
-import { playerStyle } from '../html/player-style.js';
-import { style } from '../html/style.js';
+import type { DebateStories } from './choices.js';
+import { browserScript, policyFor } from '../../src/reports/html/browser-script.js';
+import { html, Markup } from '../../src/reports/html/markup.js';
+import { playerStyle } from '../../src/reports/html/player-style.js';
+import { style } from '../../src/reports/html/style.js';
 
 const pageStyle = `
 main{max-width:980px;padding-top:28px}
@@ -40,7 +40,7 @@ label input:focus-visible+span{outline:3px solid var(--blue);outline-offset:2px}
  * @param versions The software that recorded the stories, such as "Redis 8.6.3"
  */
 export function debatePage(stories: DebateStories, versions: string): string {
-  const script = browserScript('debate');
+  const script = browserScript(new URL('./browser.js', import.meta.url));
   const data = JSON.stringify(stories);
   // Escapes "<", because a "</script>" inside a JSON string would end the script element.
   const embedded = data.replaceAll('<', '\\u003c');

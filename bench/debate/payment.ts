@@ -2,21 +2,15 @@
  * A demonstration story: two workers try to charge the same bill, and a lock should prevent a double charge. The
  * faults are fixed instead of random, so that the recorded timeline is easy to follow.
  */
-import {
-  billDollars,
-  type HandleLock,
-  type ModuleLock,
-  type PaymentChoice,
-  type SceneTone,
-  type ServerTrouble,
-} from '../../contract/index.js';
-import { fenceOf } from '../test-cases/call.js';
-import { serversText } from '../test-cases/faults.js';
-import { freeMsOf, majorityOf } from '../test-cases/history.js';
-import { lockNames } from '../test-cases/test-case.js';
-import type { Network } from './network.js';
+import type { HandleLock, ModuleLock, SceneTone } from '../../src/contract/index.js';
+import { billDollars, type PaymentChoice, type ServerTrouble } from './payment-choice.js';
+import { fenceOf } from '../../src/verify/test-cases/call.js';
+import { serversText } from '../../src/verify/test-cases/faults.js';
+import { freeMsOf, majorityOf } from '../../src/verify/test-cases/history.js';
+import { lockNames } from '../../src/verify/test-cases/test-case.js';
+import type { Network } from '../../src/verify/virtual-time/network.js';
 import { SceneRecorder } from './scene-recorder.js';
-import type { SimProcess, VirtualTime } from './virtual-time.js';
+import type { SimProcess, VirtualTime } from '../../src/verify/virtual-time/virtual-time.js';
 
 const ttlMs = 1_000;
 /** A time at which both workers are connected, but have not used the lock yet. */
