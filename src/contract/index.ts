@@ -22,6 +22,7 @@ export * from './fault.js';
 export * from './check.js';
 export * from './result.js';
 export * from './scene.js';
+export type * from './tested-lock.js';
 export * from './simulation.js';
 export type * from './error-table.js';
 export type * from './requests.js';

@@ -2,7 +2,6 @@
  * A plan holds all settings of a benchmark run, including defaults. It is stored as `plan.json`, so that the run can be
  * repeated. It contains no passwords.
  */
-import type { CallsRun } from './calls.js';
 import type {
   Claims,
   ClientName,
@@ -11,13 +10,10 @@ import type {
   OwnLease,
   Persistence,
   RedisKeys,
-  ReplicaWait,
   Topology,
 } from './design.js';
 import type { FaultPlan } from './fault.js';
 import type { Options } from './options.js';
-import type { AdapterEnv } from './adapter-strategy.js';
-import type { FailoverRun } from './failover.js';
 
 export const planSchemaVersion = 2;
 
@@ -172,8 +168,6 @@ export interface StrategyPlan {
   readonly leases?: readonly OwnLease[];
   /** The environment variables for each server, if the file is an application test. Missing for a lock. */
   readonly calls?: Readonly<Record<'redis' | 'postgres', readonly string[]>>;
-  /** What the workers need to make these calls. Only set during a run, and never stored. */
-  readonly callsRun?: CallsRun;
   readonly options: Options;
   /** The timeouts in ms that lockbench has raised to fit `--zones`, by option. Missing without zones. */
   readonly raisedMs?: Readonly<Record<string, number>>;
@@ -189,26 +183,10 @@ export interface StrategyPlan {
   readonly claims: Claims;
   readonly leastTtlMs: number;
   readonly redisKeys: RedisKeys;
-  /** Prefix and suffix of the lock's Redis key. See `AdapterEnv.leaseKey`. Only set during a run, and never stored. */
-  readonly leaseKey?: AdapterEnv['leaseKey'];
-  /** The same for any user's lock whose key is known, even if it does not renew. Only set during a run. */
-  readonly keyParts?: AdapterEnv['leaseKey'];
-  /** See `AdapterEnv.database`. Only set during a run. */
-  readonly database?: number;
-  /** The WAIT that a user's lock sends when it acquires. Only set during a run. */
-  readonly replicaWait?: ReplicaWait;
-  /** Handoff time of a user's lock in ms, until the next waiting client acquires it. Only set during a run. */
-  readonly handOverMs?: number;
-  /** True if a user's lock stays held after its release. Only set during a run. */
-  readonly isKeptAfterJob?: boolean;
-  /** True if a user's lock waits or retries by itself, and lockbench adds no retries. Only set during a run. */
-  readonly hasOnlyOwnRetries?: boolean;
   /** The variables that `--env NAME=value` sets for the user's code. Default: none */
   readonly envValues?: Readonly<Record<string, string>> | undefined;
   /** The absolute path of `--dotenv`. Its values are never stored. Default: none */
   readonly dotenv?: string | undefined;
-  /** Only set during a run with the fault `failover`. */
-  readonly failover?: FailoverRun;
 }
 
 /**

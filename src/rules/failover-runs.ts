@@ -1,6 +1,6 @@
 /** Turns a plan with the fault `failover` into its runs: one for each lock and each kind of failover. */
 import { failoverKinds, type FailoverKind } from '../contract/failover.js';
-import type { FaultPlan, Options, Plan, ReplicaWait, StrategyPlan, Topology } from '../contract/index.js';
+import type { FaultPlan, Options, Plan, ReplicaWait, StrategyPlan, TestedLock, Topology } from '../contract/index.js';
 
 /** The default of `repl-diskless-sync-delay`: a primary waits this long before it copies all data to a replica. */
 export const fullSyncDelayMs = 5000;
@@ -53,12 +53,15 @@ export function failoverKindsOf(how: unknown): readonly FailoverKind[] {
 }
 
 /** Returns the label that the user knows. It is the same in all runs of one lock. */
-export function lockLabelOf({ label, failover }: Pick<StrategyPlan, 'label' | 'failover'>): string {
+export function lockLabelOf({ label, failover }: Pick<TestedLock, 'label' | 'failover'>): string {
   return failover?.lock ?? label;
 }
 
 /** Returns one entry for each item of `Result.runs`. */
-export function runsOfPlan({ strategies, faults = [] }: Pick<Plan, 'strategies'> & Partial<Plan>): Plan['strategies'] {
+export function runsOfPlan({
+  strategies,
+  faults = [],
+}: Pick<Plan, 'strategies'> & Partial<Plan>): readonly TestedLock[] {
   const fault = faults.find(isFailover);
   if (fault === undefined) return strategies;
   const kinds = failoverKindsOf(fault.options['how']);

@@ -15,6 +15,7 @@ import {
   type CallsRun,
   type Plan,
   type StrategyPlan,
+  type TestedLock,
   type Verdict,
 } from '../../contract/index.js';
 import { BypassedPolicies } from '../simulation/start-state.js';
@@ -128,7 +129,7 @@ export async function prepareCalls(
 
 /** Runs `check` with the outcomes of all workers. Returns no verdict if the file has no `check`. */
 export async function checkCalls(
-  strategy: StrategyPlan,
+  strategy: TestedLock,
   tallies: readonly CallsTally[],
   workers: number,
   signal: AbortSignal,

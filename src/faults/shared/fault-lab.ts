@@ -11,7 +11,7 @@ import {
   type FaultPlan,
   type FaultServer,
   type InjectedFault,
-  type StrategyPlan,
+  type TestedLock,
 } from '../../contract/index.js';
 import { delay, nowMs, sleep, backgroundDelay } from '../../base/clock.js';
 import type { CancelSource } from '../../base/cancel.js';
@@ -28,7 +28,7 @@ import { errorText } from '../../base/error-text.js';
 
 export interface World {
   readonly plan: RoundPlan;
-  readonly strategy: StrategyPlan;
+  readonly strategy: TestedLock;
   readonly round: number;
   readonly servers: RunningServers;
   readonly serverLinks: ServerLinks;

@@ -2,7 +2,7 @@
  * Checks the result of a run against the user's thresholds, such as a maximum latency. A threshold also fails if its
  * metric could not be measured.
  */
-import type { Plan, RunResult, StrategyPlan, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
+import type { Plan, RunResult, TestedLock, ThresholdPlan, ThresholdResult } from '../../contract/index.js';
 import { percentileNames } from '../../contract/latency.js';
 import { rareJobsFor } from '../../rules/rare-jobs.js';
 import { omit } from '../../base/omit.js';
@@ -19,7 +19,7 @@ import { whyUnconfirmed, worstCaseOf } from './open-requests.js';
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
 export function thresholdsFor(
   { thresholds }: Pick<Plan, 'thresholds'>,
-  lock: Pick<StrategyPlan, 'label' | 'topology' | 'failover'>,
+  lock: Pick<TestedLock, 'label' | 'topology' | 'failover'>,
 ): readonly ThresholdPlan[] {
   return thresholds.filter(({ strategy }) =>
     strategy === null ? lock.topology.kind !== 'none' : strategy === lockLabelOf(lock),

@@ -8,6 +8,7 @@ import type {
   Plan,
   RunResult,
   StrategyPlan,
+  TestedLock,
   Verdict,
 } from '../../contract/index.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
@@ -24,7 +25,7 @@ export interface AppSteps {
   /** Undoes `prepare`. */
   close(): void;
   /** Runs the app's `check` after a round. */
-  check(strategy: StrategyPlan, tallies: readonly WorkerCalls[]): Promise<readonly Verdict[]>;
+  check(strategy: TestedLock, tallies: readonly WorkerCalls[]): Promise<readonly Verdict[]>;
   /** Adds up the calls of all rounds. `shown` is the round for the charts. */
   figuresOf(
     strategy: StrategyPlan,

@@ -13,6 +13,7 @@ import {
   type RunResult,
   type StoredHistograms,
   type StrategyPlan,
+  type TestedLock,
   type Warning,
   type Workload,
 } from '../../contract/index.js';
@@ -81,7 +82,7 @@ export function contextOfRound(
 
 export async function evaluateRound(
   { plan, workload, apps }: BenchmarkContext,
-  strategy: StrategyPlan,
+  strategy: TestedLock,
   { round, histograms, history, machines, calls, keyLogs }: CollectedRound,
 ): Promise<EvaluatedRound> {
   const { callsRun } = strategy;

@@ -11,6 +11,7 @@ import {
   type Plan,
   type RunResult,
   type StrategyPlan,
+  type TestedLock,
   type Verdict,
 } from '../../contract/index.js';
 import type { Observer } from '../../base/observer.js';
@@ -67,7 +68,7 @@ export async function testOwnLocks(
 }
 
 /** The tests of lockbench set `BENCH_SKIPS_GROWTH`, because counting takes longer than the rest of a short run. */
-function countsGrowth({ thresholds }: Plan, { failover }: StrategyPlan, searches: boolean): boolean {
+function countsGrowth({ thresholds }: Plan, { failover }: TestedLock, searches: boolean): boolean {
   if (thresholds.some(({ metric }) => metric in growthKinds)) return true;
   return searches && failover === undefined && process.env['BENCH_SKIPS_GROWTH'] !== '1';
 }
@@ -93,7 +94,7 @@ export function lockTestsOf(runs: readonly Pick<RunResult, 'strategy' | 'lockTes
 /**
  * Adds the behaviour that the correctness test observed, such as automatic lease renewal, to the settings of a lock.
  */
-export function withTest(strategy: StrategyPlan, tests: LockTests): StrategyPlan {
+export function withTest(strategy: StrategyPlan, tests: LockTests): TestedLock {
   const test = tests.get(lockLabelOf(strategy));
   if (test === undefined) return strategy;
   const { renews, database, findings, replicaWait, leases } = test;

@@ -1,4 +1,4 @@
-import type { Fault, LoadShape, Measurement, Plan, StrategyPlan, Workload } from '../../contract/index.js';
+import type { Fault, LoadShape, Measurement, Plan, StrategyPlan, TestedLock, Workload } from '../../contract/index.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { Machines } from '../machines/machines.js';
 import type { StartedWorker } from '../worker/start-workers.js';
@@ -19,7 +19,7 @@ export type Phase = Measurement;
 /** Everything that is needed to measure one round of one lock. */
 export interface RoundSpec {
   readonly plan: RoundPlan;
-  readonly strategy: StrategyPlan;
+  readonly strategy: TestedLock;
   readonly phase: Phase['name'];
   /** Counts the rounds of this phase and lock, starting at 1. 0 for a round that is not reported by itself. */
   readonly round: number;

@@ -2,7 +2,14 @@
  * Starts the servers. Strategies share the same servers if possible, so that a difference in speed comes from the locks
  * and not from the servers.
  */
-import { type BackendName, type Fault, type Plan, type StrategyPlan, type Topology } from '../../contract/index.js';
+import {
+  type BackendName,
+  type Fault,
+  type Plan,
+  type StrategyPlan,
+  type TestedLock,
+  type Topology,
+} from '../../contract/index.js';
 import { warnIfUnguarded } from '../../verify/own-lock/first-look.js';
 import { createTables } from '../../verify/own-lock/tables.js';
 import type { RunningServers, ServerHosts } from '../../backends/open-servers.js';
@@ -13,7 +20,7 @@ import { failureTimerOf } from '../../backends/registry.js';
 import { backendsOfApp } from '../../rules/subject.js';
 
 export interface LockUnderTest {
-  readonly strategy: StrategyPlan;
+  readonly strategy: TestedLock;
   readonly servers: RunningServers;
   readonly serverLinks: ServerLinks;
   /** Every lock name of this strategy begins with this prefix, such as `2:`. */

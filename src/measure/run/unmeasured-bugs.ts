@@ -1,11 +1,11 @@
 /** Keeps the bugs that the simulation has found, even if the run ends before their lock or file is measured. */
-import type { Result, RunResult, StrategyPlan } from '../../contract/index.js';
+import type { Result, RunResult, TestedLock } from '../../contract/index.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import type { AppTests } from './app-steps.js';
 import type { LockTests } from './own-locks.js';
 
 export function unmeasuredBugsOf(
-  { strategies }: { readonly strategies: readonly Pick<StrategyPlan, 'label' | 'failover'>[] },
+  { strategies }: { readonly strategies: readonly Pick<TestedLock, 'label' | 'failover'>[] },
   tests: { readonly lockTests: LockTests; readonly appTests: AppTests },
   runs: readonly Pick<RunResult, 'strategy' | 'failover'>[],
 ): NonNullable<Result['unmeasuredBugs']> {

@@ -1,6 +1,6 @@
 /** Which errors of a user's lock mean that its key is busy, and which count in `errors`. */
 import { expect, it } from 'vitest';
-import type { Plan, StrategyPlan } from '../../contract/index.js';
+import type { Plan, TestedLock } from '../../contract/index.js';
 import { ContenderLog } from './contender-log.js';
 import { atMs, granted, key, leaseUntil, openRecords, runClient, timeout } from './contender.testing.js';
 import { canMeanBusy } from './error-causes.js';
@@ -9,7 +9,7 @@ import type { ReleaseKind } from './tally.js';
 const taken = new Error('the key is taken');
 const coded = (code: string): Error => Object.assign(new Error('no'), { code });
 
-async function open(plan: Partial<Plan> = {}, strategy: Partial<StrategyPlan> = {}, hasLostServers = false) {
+async function open(plan: Partial<Plan> = {}, strategy: Partial<TestedLock> = {}, hasLostServers = false) {
   const settings = { isolate: 'thread', workers: 2, latencyMs: [], ...plan } as const;
   const records = await openRecords(settings, { file: 'lock.mjs', ...strategy });
   const targets = { ...records.context, hasLostServersSince: () => hasLostServers };
@@ -52,7 +52,7 @@ it("an error on a free key counts, also after the client's own errors and a riva
   expect(outcomes()).toEqual({ gaveUp: 1, failed: 2 });
 });
 
-it.each<[string, number, ReleaseKind, number, number, Partial<Plan>?, Partial<StrategyPlan>?]>([
+it.each<[string, number, ReleaseKind, number, number, Partial<Plan>?, Partial<TestedLock>?]>([
   ['another client', 1, 'released', 210, 0],
   ['another client', 1, 'released', 211, 1],
   ['a distant client', 1, 'released', 230, 0, { latencyMs: [20] }],
@@ -89,7 +89,7 @@ it('a client passes its retried errors on', async () => {
   expect(tally.errors).toEqual({ Error: 1 });
 });
 
-it.each<[string, Partial<StrategyPlan>, boolean, unknown]>([
+it.each<[string, Partial<TestedLock>, boolean, unknown]>([
   ['a TypeError', {}, false, new TypeError('x is not a function')],
   ['any error while the servers are lost', {}, true, taken],
   ['an error of a built-in lock', { file: null }, false, taken],

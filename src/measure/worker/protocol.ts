@@ -8,7 +8,7 @@ import type {
   FreeKey,
   Measurement,
   NodeFailure,
-  StrategyPlan,
+  TestedLock,
   Wait,
   ReplayedRequests,
 } from '../../contract/index.js';
@@ -29,7 +29,7 @@ import type { WorkerActivity } from './activity-watch.js';
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
   readonly strategy: Pick<
-    StrategyPlan,
+    TestedLock,
     'name' | 'file' | 'env' | 'envValues' | 'dotenv' | 'calls' | 'topology' | 'backend' | 'library' | 'client'
   >;
   readonly load: string;
@@ -41,7 +41,7 @@ export interface WorkerTask {
   readonly plan: WorkerPlan;
   /** The requests of `--load FILE`, for all workers. Missing for any other load. */
   readonly recorded?: ReplayedRequests;
-  readonly strategy: StrategyPlan;
+  readonly strategy: TestedLock;
   readonly endpoints: readonly NodeEndpoint[];
   readonly shared: SharedBuffers;
   /** File for the recorded lock operations. Null if they are not recorded. */

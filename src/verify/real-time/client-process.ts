@@ -9,7 +9,7 @@ import { marking } from '../../base/placeholders.js';
 import { loadLimitMs } from '../../user-code/load-limit.js';
 import type { LockError } from '../../user-code/user-code.js';
 import { fromErrorData } from '../../contract/errors.js';
-import { LockbenchError, type StrategyPlan } from '../../contract/index.js';
+import { LockbenchError, type TestedLock } from '../../contract/index.js';
 import type { CallEvent, CallOrder } from '../test-cases/call.js';
 import type { StageListener } from '../test-cases/stage.js';
 import type { FromClient, Opened, ToClient } from './protocol.js';
@@ -17,7 +17,7 @@ import { ProtocolProxy, type Role } from './protocol-proxy.js';
 import { lockServersAt } from '../../backends/registry.js';
 
 export interface ClientSetup {
-  readonly strategy: StrategyPlan;
+  readonly strategy: TestedLock;
   readonly endpoints: readonly NodeEndpoint[];
   /** True if `endpoints` are servers of the user. Default: false */
   readonly isExternal?: boolean;

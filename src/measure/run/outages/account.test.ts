@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Outage, SeriesPoint, StrategyPlan } from '../../../contract/index.js';
+import type { Outage, SeriesPoint, TestedLock } from '../../../contract/index.js';
 import { faultOf, historyOf, type Step } from '../../../verify/checks/testing.js';
 import { run, series } from '../../../reports/benchmark/testing.js';
 import type { FailedSpan } from '../../record/failure-log.js';
@@ -35,7 +35,7 @@ const defaults = {
   faults: [{ record: kill, preparationStartMs: 1000 }],
   faultOptions: [{}],
   failures: [] as FailedSpan[],
-  strategy: {} as Partial<StrategyPlan>,
+  strategy: {} as Partial<TestedLock>,
   round: {} as Partial<Round>,
   failover: undefined as FailoverRecords | undefined,
   service: emptyHistogram(),

@@ -14,14 +14,14 @@ import {
   type FaultRecord,
   type MeasuredOutage,
   type Outage,
-  type StrategyPlan,
+  type TestedLock,
 } from '../../../contract/index.js';
 import type { FaultRecordBase } from '../../../faults/shared/completed-fault.js';
 import { takesDown } from '../../../verify/checks/shared/servers-down.js';
 
 export interface RoundFacts {
   readonly round: number;
-  readonly strategy: Pick<StrategyPlan, 'claims' | 'topology' | 'retry' | 'handOverMs'>;
+  readonly strategy: Pick<TestedLock, 'claims' | 'topology' | 'retry' | 'handOverMs'>;
   readonly faults: readonly FaultRecord[];
   /** The times in which lockbench's own probes got no answer. */
   readonly silences: readonly Span[];

@@ -8,7 +8,7 @@ import type {
   LockFinding,
   Plan,
   RunResult,
-  StrategyPlan,
+  TestedLock,
   Verdict,
 } from '../../../contract/index.js';
 import { counted, failed, notDecided, passed, reason } from '../outcomes.testing.js';
@@ -42,8 +42,8 @@ describe('the context of the checks', () => {
     retry: { kind: 'uniform', minMs: 20, maxMs: 90 },
     topology: { kind: 'quorum', nodes: 3, replicas: 0 },
     options: {},
-  } as StrategyPlan;
-  const contextWith = (ofPlan: Partial<Plan>, ofStrategy: Partial<StrategyPlan>): CheckContext =>
+  } as TestedLock;
+  const contextWith = (ofPlan: Partial<Plan>, ofStrategy: Partial<TestedLock>): CheckContext =>
     contextOf(wholeRoundOf({ ...plan, ...ofPlan }), { ...strategy, ...ofStrategy }, context.harm, ['a', 'b', 'c']);
 
   it('has the settings of the run, and names a client by its worker', () => {

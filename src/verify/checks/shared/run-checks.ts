@@ -13,7 +13,7 @@ import type {
   CheckResult,
   ReasonEvidence,
   RunResult,
-  StrategyPlan,
+  TestedLock,
   Verdict,
 } from '../../../contract/index.js';
 import { countHarm } from './resource-operations.js';
@@ -23,7 +23,7 @@ import { sum } from '../../../base/sum.js';
 
 export function contextOf(
   plan: RoundPlan,
-  strategy: StrategyPlan,
+  strategy: TestedLock,
   harm: Harm | null,
   nodeNames: readonly string[],
 ): CheckContext {
