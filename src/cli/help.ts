@@ -1,6 +1,7 @@
 /** Creates the text of `bench --help` without yargs, because loading yargs would make the command much slower. */
 import { defaultOf, optionsOf } from '../plan/command-options.js';
 import { commandLine } from '../base/command-line.js';
+import { documentPath } from '../base/documents.js';
 import { configFile, infoOptions, type Command, type Option } from '../plan/options.js';
 import { wrap } from '../reports/shared/text.js';
 
@@ -14,8 +15,8 @@ interface CommandHelp {
 
 export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   run: {
-    words: '(no command)',
-    help: 'benchmark locks, and check that they preserve mutual exclusion',
+    words: '[run] [LOCK...]',
+    help: 'benchmark locks, and check mutual exclusion',
     examples: [
       ['--strategy redlock --nodes 5', 'benchmark Redlock on five local Redis servers'],
       ['./our-lock.mjs --env REDIS_URL', 'search your own lock for bugs, and benchmark it'],
@@ -36,7 +37,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   scorecard: {
     words: 'scorecard [LOCK...]',
-    help: 'test several locks against the same faults, and recommend one',
+    help: 'inject the same faults into locks, and recommend one',
     examples: [
       ['scorecard', 'test the most common locks'],
       [
@@ -53,9 +54,12 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   simulate: {
     words: 'simulate LOCK',
-    help: 'inject faults to find bugs in a lock, or race conditions in an application',
+    help: 'find bugs in a lock, or race conditions in an app',
     examples: [
-      ['simulate ./our-lock.mjs --env REDIS_URL', 'inject every fault at every injection point of your lock'],
+      [
+        'simulate ./our-lock.mjs --env REDIS_URL',
+        'inject crashes, stalls and lost replies at every injection point of your lock',
+      ],
       [
         'simulate ./payments.calls.mjs --env DATABASE_URL,REDIS_URL',
         "run your application's calls concurrently, with their requests interleaved in different orders",
@@ -67,7 +71,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   compare: {
     words: 'compare [LOCK...]',
-    help: 'check a new version of a lock for performance regressions and new bugs',
+    help: 'check a new version for regressions and new bugs',
     examples: [
       [
         'compare ./our-lock.mjs --env REDIS_URL --against main',
@@ -86,7 +90,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   calibrate: {
     words: 'calibrate [LOCK]',
-    help: 'find the smallest performance difference that this machine can detect',
+    help: 'find the smallest slowdown that this machine can detect',
     examples: [
       [
         'calibrate ./our-lock.mjs --env REDIS_URL',
@@ -97,7 +101,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   conform: {
     words: 'conform [LOCK...]',
-    help: 'run conformance tests against the guarantees that a lock claims',
+    help: 'test the guarantees that a strategy claims',
     examples: [
       ['conform ./our-lock.mjs --env REDIS_URL', 'test your own lock'],
       ['conform peers', 'test all lock libraries that are installed'],
@@ -105,7 +109,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   ci: {
     words: 'ci',
-    help: 'run the steps in a configuration file, and fail if any of them fails',
+    help: 'run all steps of a configuration file',
     examples: [
       ['ci', `run the steps in ${configFile}`],
       ['ci --config locks.json', 'use another configuration file'],
@@ -113,7 +117,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   worker: {
     words: 'worker',
-    help: 'generate load for a benchmark that is started on another machine',
+    help: 'generate load for a benchmark on another machine',
     examples: [
       ['worker --join redis://coordinator:6379', 'wait for work. Run this on each machine'],
       [
@@ -132,7 +136,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   report: {
     words: 'report RUN...',
-    help: 'print the report of one or more stored runs, or of a comparison',
+    help: 'print the report of stored runs or of a comparison',
     examples: [
       ['report results/20260101T120000Z-redlock-42 --verbose', 'print the full report instead of the summary'],
       [
@@ -144,15 +148,16 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   list: {
     words: 'list [KIND]',
-    help: 'list strategies, workloads, loads, faults, checks, metrics, reporters or scenarios',
+    help: 'list the built-in strategies, faults, metrics and more',
     examples: [
       ['list strategies', 'list all locks with their options'],
       ['list faults', 'list all faults that lockbench can inject'],
+      ['list', 'also list workloads, loads, checks, metrics, reporters and scenarios'],
     ],
   },
   init: {
     words: 'init FILE',
-    help: 'create an example adapter or application test, or generate a lock for your app',
+    help: 'create an adapter, an application test or a whole lock',
     examples: [
       ['init our-lock.mjs', 'create an example adapter: the file that connects your lock to lockbench'],
       ['init our-lock.mjs --backend postgres', 'create an example adapter for a lock in a PostgreSQL table'],
@@ -163,7 +168,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   debate: {
     words: 'debate [FILE]',
-    help: 'write an interactive HTML page that replays the Redlock debate',
+    help: 'write an HTML page that replays the Redlock debate',
     examples: [
       ['debate', 'write redlock-debate.html, which you can open in a browser'],
       ['debate docs/', 'write the page to the docs folder'],
@@ -171,7 +176,7 @@ export const commandHelp: Readonly<Record<Command, CommandHelp>> = {
   },
   doctor: {
     words: 'doctor',
-    help: 'show which servers and tools are installed, and how to install the missing ones',
+    help: 'check which servers are installed, or install them',
     examples: [
       ['doctor', 'check this machine'],
       ['doctor --install', 'install missing servers, without root'],
@@ -184,15 +189,12 @@ const mostUsed: Readonly<Partial<Record<Command, readonly string[]>>> = {
   run: [
     'strategy',
     'nodes',
-    'redis',
-    'client',
-    'clients',
     'env',
+    'clients',
     'rate',
     'hold',
     'keys',
     'ttl',
-    'retry',
     'duration',
     'fault',
     'threshold',
@@ -203,52 +205,83 @@ const mostUsed: Readonly<Partial<Record<Command, readonly string[]>>> = {
   compare: ['against', 'env', 'build', 'threshold'],
 };
 
+const overviewExamples: readonly Words[] = [
+  ['--strategy redlock --nodes 5', 'How fast is Redlock on five servers?'],
+  ['./our-lock.mjs --env REDIS_URL', 'How fast is my lock?'],
+  ['simulate ./our-lock.mjs --env REDIS_URL', 'Does my lock have a bug?'],
+  ['scorecard ./our-lock.mjs single redlock --env REDIS_URL', 'Which lock should I use?'],
+  ['compare ./our-lock.mjs --env REDIS_URL --against main', 'Has my change made the lock worse?'],
+];
+
+const overviewOptions: readonly Words[] = [
+  ['--strategy single,redlock', 'the locks to test'],
+  ['--env REDIS_URL', "variable for your code's server address"],
+  ['--nodes 5', 'number of servers'],
+  ['--redis host:6379', 'use your own servers'],
+  ['--client node-redis', 'Redis client library'],
+  ['--clients 50', 'number of concurrent clients'],
+  ['--rate 300', 'requests per second (open loop)'],
+  ['--keys 100', 'number of lock names'],
+  ['--hold 20ms', 'how long a client holds the lock'],
+  ['--ttl 2s', 'lease duration'],
+  ['--retry fixed:200ms', 'backoff between acquire attempts'],
+  ['--duration 30s', 'how long to measure'],
+  ['--fault kill@2s', 'inject a fault'],
+  ["--threshold 'wait.p99<5ms'", 'fail if a limit is not met'],
+  ['--report result.html', 'also write the report to a file'],
+  ['--against main', 'compare: git revision of the old version'],
+  ['--story CASE', 'simulate: replay one test case of a report'],
+  ['--like single', 'init: generate a lock of this design'],
+];
+
 const footer = (): readonly string[] => [
   `To enable tab completion: ${commandLine('completion >> ~/.bashrc')}`,
   'Write durations with a unit, such as 500us, 20ms, 10s or 2m. A number without a unit is in milliseconds.',
 ];
 
 const exitCodeHelp: readonly Entry[] = [
-  { words: '0', help: 'success' },
+  { words: '0', help: 'nothing failed' },
   { words: '1', help: 'internal error in lockbench' },
   { words: '2', help: 'usage error' },
   { words: '3', help: 'environment problem, such as a missing or unreachable server' },
   { words: '4', help: 'a threshold failed, or a regression was found' },
   { words: '5', help: 'a bug or safety violation was found, or a client kept working after its lease expired' },
-  { words: '6', help: 'the run is invalid or inconclusive' },
+  { words: '6', help: 'the test was invalid or incomplete' },
   { words: '130', help: 'interrupted' },
 ];
-
-function usageOf(command: Command, columns: number): readonly string[] {
-  if (command !== 'run') return wrap(`lockbench ${commandHelp[command].words}: ${commandHelp[command].help}.`, columns);
-  return [`Usage: ${commandLine('[COMMAND] [LOCK] [options]')}`, '', ...list(Object.values(commandHelp), columns)];
-}
 
 const joined = (sections: readonly (readonly string[])[]): string =>
   `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 
-/** Returns the text of `-h`. An option has only the first sentence of its help. */
-export function shortHelpText(columns: number, command: Command = 'run'): string {
-  const all = Object.entries(optionsOf(command));
-  const options = (mostUsed[command] ?? [])
-    .flatMap((name) => all.filter(([one]) => one === name))
-    .map(([name, option]) => ({ words: `--${name}`, help: option.help.split('. ')[0] }));
+/** Returns the text of `--help` without a command. */
+export function overviewText(columns: number): string {
+  const options = overviewOptions.map(([words, help]) => ({ words, help }));
   return joined([
-    usageOf(command, columns),
-    ['Examples:', ...commandHelp[command].examples.map(([words]) => `  ${commandLine(words)}`)],
-    ...(options.length === 0 ? [] : [['Most used options:', ...list(options, columns)]]),
-    [`All options: ${commandLine(command === 'run' ? '--help' : `${command} --help`)}`],
+    [`Usage: ${commandLine('[COMMAND] [LOCK...] [options]')}`],
+    wrap(
+      'LOCK is a built-in lock such as redlock, or the file that exports your own. The default command is run.',
+      columns,
+    ),
+    ['Commands:', ...list(Object.values(commandHelp), columns)],
+    ['Examples:', ...overviewExamples.flatMap(([words, question]) => [`  ${question}`, `    ${commandLine(words)}`])],
+    ['Most used options:', ...list(options, columns)],
+    [
+      `All options of a command: ${commandLine('COMMAND --help')}`,
+      `All options of a benchmark: ${commandLine('run --help')}`,
+      `The manual: ${documentPath('README.md')}`,
+    ],
   ]);
 }
 
-export function helpText(columns: number, command: Command = 'run'): string {
-  const { examples } = commandHelp[command];
+/** Returns the text of `COMMAND --help`. */
+export function helpText(columns: number, command: Command): string {
+  const { words: usage, help, examples } = commandHelp[command];
   const all = Object.entries(optionsOf(command));
   const first = (mostUsed[command] ?? []).flatMap((name) => all.filter(([one]) => one === name));
   const ordered = new Set([...first, ...all]);
   const groups = [...Map.groupBy(ordered, (one) => (first.includes(one) ? 'Most used options' : one[1].group))];
   const sections = [
-    usageOf(command, columns),
+    wrap(`lockbench ${usage}: ${help}.`, columns),
     [
       'Examples:',
       ...examples.flatMap(([words, text]) => [`  ${commandLine(words)}`, ...wrap(text, columns, '      ')]),

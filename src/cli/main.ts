@@ -33,30 +33,31 @@ function isCommand(word: string): word is Command {
 
 const widestHelp = 110;
 
-async function printInfo(topic: 'help' | 'version', words: readonly string[]): Promise<number> {
-  const text =
-    topic === 'help'
-      ? (await import('./help.js'))[words.includes('--help') ? 'helpText' : 'shortHelpText'](
-          Math.min(widestHelp, process.stdout.columns ?? widestHelp),
-          words.find(isCommand),
-        )
-      : `${(await import('../base/packages.js')).packageVersion()}\n`;
-  await print(text);
+async function printHelp(words: readonly string[]): Promise<number> {
+  const { helpText, overviewText } = await import('./help.js');
+  const columns = Math.min(widestHelp, process.stdout.columns ?? widestHelp);
+  const command = words.find(isCommand);
+  await print(command === undefined ? overviewText(columns) : helpText(columns, command));
+  return exitCodes.ok;
+}
+
+async function printVersion(): Promise<number> {
+  await print(`${(await import('../base/packages.js')).packageVersion()}\n`);
   return exitCodes.ok;
 }
 
 async function main(words: readonly string[]): Promise<number> {
   const options = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
-  if (options.includes('--help') || options.includes('-h')) return printInfo('help', options);
-  if (options.includes('--version')) return printInfo('version', options);
+  if (options.includes('--help') || options.includes('-h')) return printHelp(options);
+  if (options.includes('--version')) return printVersion();
   if (words[0] === 'completion' || words[0] === '--get-yargs-completions')
     return (await import('./completion.js')).completionCommand(words);
   if (process.platform === 'win32')
     throw new LockbenchError('NO_SERVER', 'on Windows, run lockbench inside WSL (wsl --install)');
   const { parseArguments } = await import('./parse.js');
   const args = await parseArguments(words, Object.keys(commands));
-  if (args['help'] === true) return printInfo('help', options);
-  if (args['version'] === true) return printInfo('version', options);
+  if (args['help'] === true) return printHelp(options);
+  if (args['version'] === true) return printVersion();
   // Let `console.log` write to standard error, because standard output is only for the report.
   const { Console } = await import('node:console');
   globalThis.console = new Console(process.stderr, process.stderr);

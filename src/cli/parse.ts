@@ -12,6 +12,7 @@ import { withLocksInPlace } from './lock-argument.js';
 import { optionHint, withoutAliases, wordHint } from './habits.js';
 
 export async function parseArguments(words: readonly string[], commands: readonly string[]): Promise<Args> {
+  const helpHint = `To see all options: ${commandLine(`${words.find((word) => commands.includes(word)) ?? 'run'} --help`)}`;
   const cli = yargs(withPlainFlags(withoutAliases(words)))
     .parserConfiguration({
       'camel-case-expansion': false,
@@ -25,18 +26,14 @@ export async function parseArguments(words: readonly string[], commands: readonl
     .version(false)
     .exitProcess(false)
     .fail((message, error) => {
-      throw new LockbenchError(
-        'BAD_ARGUMENT',
-        message ?? error.message,
-        `To see all options: ${commandLine('--help')}`,
-      );
+      throw new LockbenchError('BAD_ARGUMENT', message ?? error.message, helpHint);
     });
   for (const name of Object.keys(infoOptions)) cli.option(name, { type: 'boolean' });
   for (const [name, { kind }] of Object.entries(allOptions))
     cli.option(name, kind === 'boolean' ? { type: 'boolean' } : { type: 'string', requiresArg: true });
   const typed = (await cli.parseAsync()) as Args;
   refuseEmpty(typed, words);
-  refuseUnknownOptions(typed);
+  refuseUnknownOptions(typed, helpHint);
   const args = await withLocksInPlace(typed, commands);
   refuseWrongWords(args, commands);
   return args;
@@ -64,7 +61,7 @@ function withPlainFlags(words: readonly string[]): string[] {
   });
 }
 
-function refuseUnknownOptions(args: Args): void {
+function refuseUnknownOptions(args: Args, helpHint: string): void {
   const known = [...Object.keys(allOptions), ...Object.keys(infoOptions)];
   for (const name of Object.keys(args)) {
     if (known.includes(name) || ['_', '$0'].includes(name)) continue;
@@ -77,7 +74,7 @@ function refuseUnknownOptions(args: Args): void {
         (formatOfFile(`a.${name}`) !== null || name === 'junit'
           ? `Did you mean --format ${formatNamed(name)}?`
           : null) ??
-        (near.length > 0 ? `Did you mean --${near.join(' or --')}?` : `To see all options: ${commandLine('--help')}`),
+        (near.length > 0 ? `Did you mean --${near.join(' or --')}?` : helpHint),
     );
   }
   const format = [args['report'] ?? []].flat().find((text) => /^[\w-]+$/.test(String(text)));

@@ -54,7 +54,7 @@ export function parseConfig(text: string, file: string): readonly ConfigStep[] {
   throw new LockbenchError(
     'BAD_PLAN',
     problems.map((problem) => `${file}: ${problem}`).join('\n'),
-    `The options have the same names as on the command line. To see them: ${commandLine('--help')}`,
+    `The options have the same names as on the command line. To see them: ${commandLine('COMMAND --help')}`,
   );
 }
 

@@ -330,7 +330,7 @@ const table = {
       min: 1,
       max: 1_000_000,
       help: 'number of distinct keys (lock names)',
-      defaultText: 'two phases: uncontended with one key per client, then contended with one shared key',
+      defaultText: 'three phases: one key per client, then one shared key, then a test of late releases',
       byCommand: {
         compare: oneLockEach,
         calibrate: oneLockEach,
@@ -368,7 +368,7 @@ const table = {
       kind: 'text',
       default: '',
       help: 'the columns of --load FILE, such as released=Date,key=lock,wait=wait_ms,duration=held:ms. The time is requested, acquired or released',
-      defaultText: 'the names that leave no doubt',
+      defaultText: 'found by plain headers, such as timestamp, lockKey and durationMs',
       commands: ['run', 'scorecard', 'compare'],
     },
     rate: {
@@ -535,7 +535,7 @@ const table = {
       byCommand: {
         simulate: {
           help: 'fault to inject into each test case, such as clock-jump, restart-empty or promote-lagging. Repeatable',
-          defaultText: 'all faults that a lock should survive',
+          defaultText: 'the faults that every lock should survive, such as crashes, stalls and lost replies',
         },
       },
       plugin: 'fault',
@@ -566,7 +566,9 @@ const table = {
       commands: ['run', 'scorecard', 'compare'],
       byCommand: {
         scorecard: { help: "limit that a lock must meet under your load, such as 'wait.p99<250ms'. Repeatable" },
-        compare: { help: "with --against: limit for a cost, such as 'cost.roundTrips<=1'. Repeatable" },
+        compare: {
+          help: "limit for the new version. With --against, a cost such as 'cost.roundTrips<=1'. With a stored baseline, any metric, such as 'wait.p99<5ms'. Repeatable",
+        },
       },
       isNeverIgnored: true,
     },
@@ -687,7 +689,7 @@ export const comparisonOptions: Readonly<Record<string, Option>> = group('Compar
     kind: 'choice',
     default: 'pass',
     choices: ['pass', 'fail'],
-    help: 'exit code when the comparison is inconclusive: 0 (pass) or 4 (fail)',
+    help: 'whether timings that are too noisy to decide exit with 0 (pass) or 4 (fail). A comparison that is invalid or incomplete exits with 6',
     commands: ['compare'],
   },
 });
@@ -730,8 +732,8 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
     default: 0,
     min: 0,
     max: 1e9,
-    help: 'run exactly this many test cases, starting with those most likely to find a bug. Before a benchmark, 0 runs only the base cases',
-    defaultText: 'every fault at every injection point, plus a sample of fault pairs and random test cases',
+    help: 'with simulate: run exactly this many test cases, starting with those most likely to find a bug. A benchmark accepts only 0, which runs just the base cases',
+    defaultText: 'each default fault at every injection point, plus a sample of fault pairs and random test cases',
     commands: ['run', 'simulate'],
     byCommand: {
       run: {
@@ -835,6 +837,6 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
 });
 
 export const infoOptions = {
-  help: 'print all options. -h prints the most used ones',
+  help: 'print this help. Also -h',
   version: 'print the version',
 } as const;

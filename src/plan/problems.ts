@@ -80,7 +80,7 @@ export class Problems {
       this.#list.join('\n'),
       [
         ...hints.map((hint) => `${hint}.`),
-        `To see all options: ${commandLine('--help')}`,
+        `To see the commands and options: ${commandLine('--help')}`,
         `To see the options of each strategy: ${commandLine('list strategies')}`,
       ].join('\n'),
     );

@@ -238,7 +238,7 @@ function optionsPage(): string {
       .map(({ words, help }) => `- \`${words}\`: ${help}`)
       .join('\n'),
     'Write durations with a unit, such as 500us, 20ms, 10s or 2m. Each option ends with the commands that use it. ' +
-      '_run_ is lockbench without a command. Some commands have other defaults, which `lockbench COMMAND --help` shows.',
+      '_run_ is the benchmark, which is the default command. Some commands have other defaults, which `lockbench COMMAND --help` shows.',
     ...[...Map.groupBy(Object.entries(allOptions), ([, { group }]) => group)].flatMap(([title, options]) => [
       `## ${title}`,
       options.map(entry).join('\n'),

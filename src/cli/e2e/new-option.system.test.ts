@@ -39,7 +39,7 @@ function bench(...words: readonly string[]): Promise<string> {
 
 describe('a new option', () => {
   it.each([
-    ['--help', '--colour red | green: colour of each lock [default: red]'],
+    ['run --help', '--colour red | green: colour of each lock [default: red]'],
     ['--get-yargs-completions bench --', '--colour'],
     ['--dry-run --colour green', '0: { "schemaVersion"'],
     ['--dry-run --colour blue', '2: lockbench: --colour: got "blue", expected one of red, green'],
