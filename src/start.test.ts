@@ -54,6 +54,11 @@ describe('the start', () => {
     expect(modules).toContain('measure/record/histogram.js');
   });
 
+  it.each(['cli/run.js', 'measure/run/conclude.js', 'measure/worker/thread-entry.js', 'reports/sweep/page.js'])(
+    'of %s loads nothing of the application tests',
+    (entry) => expect(loadedWith(entry).modules.filter((path) => path.startsWith('apps/'))).toEqual([]),
+  );
+
   it('of a run loads neither checks nor reports', () => {
     const { modules } = loadedWith('measure/run/benchmark.js');
     expect(modules.filter((path) => /^(reports|judge\/checks|measure\/metrics)\//.test(path))).toEqual([]);

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { serverUrl } from '../../backends/registry.js';
 import { controlOf, windowIndex } from '../../measure/record/shared.js';
 import type { ConnectApp } from '../../measure/worker/connection.js';
@@ -9,17 +10,13 @@ import { CallsSession } from '../load/session.js';
 
 const connectApp: ConnectApp = async (task) => {
   const { plan, strategy, endpoints, index, shared } = task;
-  const run = strategy.callsRun!;
+  const { file, calls, callsRun: run } = strategy;
+  assert(file !== null && calls !== undefined && run !== undefined, 'the application test was not prepared');
   const { window } = controlOf(shared);
   const backends = backendsOfApp(strategy);
   const ownUrls = Object.fromEntries(endpoints.map((one, at) => [backends[at], serverUrl(one, backends[at])]));
   const session = await CallsSession.open({
-    app: {
-      file: strategy.file!,
-      calls: strategy.calls!,
-      folder: run.folder,
-      urls: { ...run.urls, ...ownUrls },
-    },
+    app: { file, calls, folder: run.folder, urls: { ...run.urls, ...ownUrls } },
     run,
     keyPrefix: plan.keyPrefix,
     callers: Array.from({ length: plan.contenders }, (_, at) => (plan.contenders - 1 - at) * plan.workers + index),
