@@ -111,7 +111,7 @@ describe('bench shows', { timeout: 90_000 }, () => {
   });
 
   it('every option with its default', async () => {
-    const { code, out } = await run('run --help');
+    const { code, out } = await run('run', '--help');
     expect(code).toBe(0);
     for (const words of ['--strategy', '[default: redlock]', '--nodes', '--retry', 'full-jitter:5ms-500ms'])
       expect(out).toContain(words);
