@@ -234,7 +234,7 @@ describe('the written Redis locks', () => {
       expect(await admins[0].get(name)).toBe('cached');
     });
 
-    it('excludes old and new processes during the change-over of docs/upgrading.md', async ({ expect }) => {
+    it('excludes old and new processes during the change-over in CHANGELOG.md', async ({ expect }) => {
       const name = randomUUID();
       const bare = await load(direct(), (text) => text.replace("keyPrefix = 'lock:'", "keyPrefix = ''"));
       const fresh = await load();
