@@ -86,7 +86,7 @@ export function pluginIn(module: UserModule, kind: string, file: string): unknow
   throw new LockbenchError(
     'BAD_PLUGIN',
     `the ${kind} ${file} has no default export${name === undefined ? '' : `, but exports ${name}${lineOfExport(file, name)}`}`,
-    `Export the ${kind} with "export default${name === undefined ? '' : ` ${name}`}". See ${documentPath('adapters.md')}.`,
+    `Export the ${kind} with "export default${name === undefined ? '' : ` ${name}`}". See ${documentPath('own-lock.md')}.`,
   );
 }
 
@@ -143,7 +143,7 @@ export function lockModuleOf(exported: unknown, file: string): LockModule | null
   throw new LockbenchError(
     'BAD_PLUGIN',
     `${file}: ${whyNoLock(exported, 'the file exports')}`,
-    `See ${documentPath('adapters.md')}.`,
+    `See ${documentPath('own-lock.md')}.`,
   );
 }
 

@@ -98,8 +98,8 @@ describe('the code of an app', () => {
   });
 });
 
-describe('the recipes of docs/recipes.md', () => {
-  const [, text] = readFileSync(join(root, 'docs', 'recipes.md'), 'utf8').split('\n## A NestJS service\n');
+describe('the recipes of docs/own-lock.md', () => {
+  const [, text] = readFileSync(join(root, 'docs', 'own-lock.md'), 'utf8').split('\n### A NestJS service\n');
   const files = [...text.matchAll(/```js\n(\/\/ (\S+)[^]*?)```/g)].map(([, code, name]) => [name!, code!] as const);
   const plain = readFileSync(lockWith(''), 'utf8');
   /** The modules of the app that the recipes import. */

@@ -264,10 +264,10 @@ describe('bench', () => {
     expect([empty.code, empty.out]).toEqual([6, expect.stringContaining('none was not measured')]);
   });
 
-  it('loads a strategy from any file, such as the example in docs/adapters.md', { tags: ['long'] }, async () => {
+  it('loads a strategy from any file, such as the example in docs/own-lock.md', { tags: ['long'] }, async () => {
     const room = makeTempFolder();
     const root = fileURLToPath(new URL('../../../../', import.meta.url));
-    const [, example] = /```js\n(\/\/ my-lock[\s\S]*?)```/.exec(readFileSync(join(root, 'docs/adapters.md'), 'utf8'))!;
+    const [, example] = /```js\n(\/\/ my-lock[\s\S]*?)```/.exec(readFileSync(join(root, 'docs/own-lock.md'), 'utf8'))!;
     writeFileSync(join(room, 'my-lock.mjs'), example);
     const ended = await bench(['--strategy', './my-lock.mjs,single', '--format', 'json', ...short], {
       room,

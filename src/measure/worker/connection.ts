@@ -263,7 +263,7 @@ async function checkStrategy(
     throw new LockbenchError(
       'BAD_PLUGIN',
       `lockbench tested the strategy ${task.strategy.label} before the run, and this test failed: ${reason}`,
-      `The file ${documentPath('adapters.md')} describes what your lock must do.`,
+      `The file ${documentPath('own-lock.md')} describes what your lock must do.`,
       {
         cause: error,
       },

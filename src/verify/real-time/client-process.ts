@@ -105,7 +105,7 @@ export class ClientProcess {
     throw new LockbenchError(
       'BAD_PLUGIN',
       `${where}: ${opened.text}`,
-      `The file ${documentPath('adapters.md')} describes what an adapter must export.`,
+      `The file ${documentPath('own-lock.md')} describes what an adapter must export.`,
     );
   }
 
