@@ -247,7 +247,7 @@ const exitCodeHelp: readonly Entry[] = [
   { words: '4', help: 'a threshold failed, or a regression was found' },
   { words: '5', help: 'a bug or safety violation was found, or a client kept working after its lease expired' },
   { words: '6', help: 'the test was invalid or incomplete' },
-  { words: '130', help: 'interrupted' },
+  { words: '130, 143', help: 'interrupted by SIGINT or SIGTERM' },
 ];
 
 const joined = (sections: readonly (readonly string[])[]): string =>

@@ -689,7 +689,7 @@ export const comparisonOptions: Readonly<Record<string, Option>> = group('Compar
     kind: 'choice',
     default: 'pass',
     choices: ['pass', 'fail'],
-    help: 'whether timings that are too noisy to decide exit with 0 (pass) or 4 (fail). A comparison that is invalid or incomplete exits with 6',
+    help: 'whether timings that are too noisy to decide exit with 0 (pass) or 4 (fail). A comparison that is invalid or incomplete exits with 6, and so does by default a noisy result that looks ten times slower',
     commands: ['compare'],
   },
 });

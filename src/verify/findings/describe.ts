@@ -337,7 +337,7 @@ function keptFacts(history: TestCaseHistory, job: Job, ms: number): readonly [su
 /** Points out that two holders may be intended, because the code may not be a mutex. */
 function scopeNote(history: TestCaseHistory, violation: Violation, condition: Condition | undefined): Sentence {
   const { rule, cause, request } = violation;
-  if (condition === 'one-process') return 'To test a leader election, see docs/own-lock.md';
+  if (condition === 'one-process') return `To test a leader election, see ${electionRecipe}`;
   if (condition !== undefined || rule !== 'overlap' || bothReadText(history, violation) !== undefined) return false;
   const usesOtherKey =
     cause?.kind === 'not-taken' && request?.commands.flat().includes(history.facts.keys[0]!) === false;
