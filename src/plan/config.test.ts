@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { format } from 'prettier';
 import { describe, expect, it } from 'vitest';
-import { configSchema } from './config-schema.js';
+import { configSchema } from './config-schema.testing.js';
 import { parseConfig } from './config.js';
 
 const parse = (value: unknown): ReturnType<typeof parseConfig> => parseConfig(JSON.stringify(value), 'my.json');

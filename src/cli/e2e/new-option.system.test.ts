@@ -56,8 +56,8 @@ describe('a new option', () => {
   });
 
   it('is in the schema of the configuration file', async () => {
-    const file = pathToFileURL(join(copy, 'dist/src/plan/config-schema.js')).href;
-    const { configSchema } = (await import(file)) as typeof import('../../plan/config-schema.js');
+    const file = pathToFileURL(join(copy, 'dist/src/plan/config-schema.testing.js')).href;
+    const { configSchema } = (await import(file)) as typeof import('../../plan/config-schema.testing.js');
     const value = { enum: ['red', 'green'] };
     expect(configSchema()).toMatchObject({
       $defs: { run: { properties: { colour: { anyOf: [value, { type: 'array', items: value }] } } } },
