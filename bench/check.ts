@@ -16,7 +16,7 @@ import { rowFlags, type Plan } from '../src/contract/index.js';
 import { openCatalogue } from '../src/plan/catalogue.js';
 import { resolvePlan } from '../src/plan/resolve.js';
 import { Chunk, type Row } from '../src/measure/record/chunks.js';
-import { noCounts } from '../src/measure/record/counters.js';
+import { noCounts } from '../src/measure/record/counters.testing.js';
 import type { Round } from '../src/measure/record/round.js';
 import { chunkFile } from '../src/measure/record/run-folder.js';
 import { result, run } from '../src/reports/benchmark/testing.js';

@@ -11,8 +11,9 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../src/base/random.js';
 import type { CompareDocument, OverallVerdict } from '../src/measure/compare/document.js';
-import { median, proportionText } from '../src/base/statistics.js';
+import { median } from '../src/base/statistics.js';
 import { unfinished } from './publish.js';
+import { proportionText } from './proportion-text.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const program = join(root, 'dist', 'src', 'cli', 'main.js');

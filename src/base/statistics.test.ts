@@ -3,14 +3,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { seededRandom, type Random } from './random.js';
-import {
-  clusteredBootstrap,
-  meanInterval,
-  median,
-  type Interval,
-  proportionInterval,
-  proportionText,
-} from './statistics.js';
+import { clusteredBootstrap, meanInterval, median, type Interval, proportionInterval } from './statistics.js';
+import { proportionText } from '../../bench/proportion-text.js';
 import { changeVerdict, logOf, reach, smallestEffect, type ChangeVerdict } from '../measure/compare/evaluate.js';
 import { eachCase } from './cases.testing.js';
 

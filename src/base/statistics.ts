@@ -154,13 +154,6 @@ export function proportionInterval(count: number, trials: number): Proportion | 
   return { low: Math.max(0, (centre - spread) / scale), high: Math.min(1, (centre + spread) / scale) };
 }
 
-export function proportionText(count: number, trials: number): string {
-  const interval = proportionInterval(count, trials);
-  if (interval === null) return '-';
-  const percent = (ratio: number): string => (ratio * 100).toFixed(1);
-  return `${count} of ${trials} (${percent(interval.low)} to ${percent(interval.high)} %)`;
-}
-
 /**
  * Returns Jain's fairness index (Jain, Chiu and Hawe, 1984): 1 if all shares are equal, and 1/n if one of n contenders
  * got everything. Null if all shares are 0.

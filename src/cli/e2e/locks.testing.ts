@@ -4,12 +4,12 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { LockFinding, LockFindingName } from '../../contract/index.js';
+import type { LockFinding, LockFindingName, TraceEvent } from '../../contract/index.js';
 import type { RawOptions } from '../../plan/options.js';
 import { lockFindingText } from '../../reports/shared/lock-findings.js';
 import { simulate } from '../../verify/virtual-time/simulate.js';
 import { planSimulation } from '../simulate-options.js';
-import { eventText } from '../../reports/shared/trace.js';
+import { captionOf, timeOf } from '../../reports/shared/trace.js';
 
 export interface LockFile {
   /** Folder and file name without the extension, such as `broken/fails-open`. */
@@ -161,4 +161,8 @@ export async function firstBug(
     ...found,
     text: [lockFindingText(found), found.story?.text, ...(found.story?.events?.map(eventText) ?? [])].join('\n'),
   };
+}
+
+function eventText(event: TraceEvent): string {
+  return `${timeOf(event)}  ${captionOf(event)}`;
 }

@@ -30,10 +30,6 @@ export function sumCounters(parts: readonly Float64Array[]): Counters {
   ) as unknown as Counters;
 }
 
-export function noCounts(): Counters {
-  return sumCounters([]);
-}
-
 /**
  * Adds up counts of commands or round trips. Returns null (unknown) if a count is missing.
  * A total of 0 also gives null if locks were acquired. The lock must then use connections that lockbench cannot see.

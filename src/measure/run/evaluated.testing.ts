@@ -2,7 +2,7 @@
 import type { Counters, Plan, RunResult, StrategyPlan } from '../../contract/index.js';
 import { historyOf } from '../../verify/checks/testing.js';
 import { calm, passed } from '../../reports/benchmark/testing.js';
-import { noCounts } from '../record/counters.js';
+import { noCounts } from '../record/counters.testing.js';
 import { emptyHistogram, recordNs } from '../record/histogram.js';
 import { mergeHistograms, type Histograms, type Round } from '../record/round.js';
 import { summarise } from './summarise.js';

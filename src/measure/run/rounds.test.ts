@@ -1,7 +1,8 @@
 /** From the records of several unequal rounds to one result. All answers are worked out on paper. */
 import { expect, it } from 'vitest';
 import type { NodeFailure, Result } from '../../contract/index.js';
-import { attemptsOf, noCounts, nodeFailuresSince } from '../record/counters.js';
+import { attemptsOf, nodeFailuresSince } from '../record/counters.js';
+import { noCounts } from '../record/counters.testing.js';
 import { resultOfRecords, type Circumstances, type WrittenRequest, type WrittenRound } from './records.testing.js';
 import { planOf } from './testing.js';
 import { runPage } from '../../reports/benchmark/page.js';

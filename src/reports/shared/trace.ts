@@ -3,19 +3,15 @@ import { countOf } from '../../base/words.js';
 import type { Scene, SceneTone, TestCaseTrace, TraceEvent } from '../../contract/index.js';
 import type { Lanes, Trace } from './diagnostic-blocks.js';
 
-const timeOf = ({ atMs }: TraceEvent): string => `${(atMs / 1000).toFixed(3)}s`;
+export const timeOf = ({ atMs }: TraceEvent): string => `${(atMs / 1000).toFixed(3)}s`;
 
 function placeOf({ line, file }: TraceEvent): string {
   if (line === null) return '';
   return file === undefined ? `line ${line}` : `${file}:${line}`;
 }
 
-function captionOf(event: TraceEvent): string {
+export function captionOf(event: TraceEvent): string {
   return event.line === null ? event.text : `${event.text} (${placeOf(event)})`;
-}
-
-export function eventText(event: TraceEvent): string {
-  return `${timeOf(event)}  ${captionOf(event)}`;
 }
 
 /** Converts a test case into an animation. If the lock broke, the last event is highlighted as the failure. */

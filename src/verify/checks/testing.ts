@@ -10,7 +10,7 @@ import {
   type ResourceHistory,
   type Verdict,
 } from '../../contract/index.js';
-import { noCounts } from '../../measure/record/counters.js';
+import { noCounts } from '../../measure/record/counters.testing.js';
 import { linesOf } from '../../reports/shared/diagram.js';
 import { evidenceItemsOf } from '../../reports/shared/evidence.js';
 import { evaluateHistory } from './shared/run-checks.js';
