@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { witnessSuffix } from '../../base/run-keys.js';
-import type { Admin } from '../../servers/admin-commands.js';
+import type { Admin, AdminCommands } from '../../servers/admin-commands.js';
 import { openEtcdAdmin, type EtcdAdmin } from './etcd-admin.js';
-import type { AdminCommands } from '../../servers/admin-commands.js';
 
 /**
  * Labels that describe etcd's durability in the report. By default, a write must reach the disks of a majority of the

@@ -8,11 +8,10 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, statSy
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LockbenchError, type Persistence } from '../../contract/index.js';
-import type { PidRequest } from '../../servers/server-process.js';
+import type { PidRequest, ServerPlace, ServerProgram } from '../../servers/server-process.js';
 import type { PostgresBinaries } from './postgres-binary.js';
 import { startTimeOf } from '../../base/process-identity.js';
 import { withLibraries } from '../../servers/program-binary.js';
-import type { ServerPlace, ServerProgram } from '../../servers/server-process.js';
 import { giveToServerUser, type ServerUser } from '../../servers/server-user.js';
 import { connectionTo } from './postgres-replicas.js';
 import { isolatedProcess } from './foreign-servers.js';

@@ -3,8 +3,7 @@
  * Rewrites a test key regularly, and checks that it still has its value.
  */
 import { witnessSuffix } from '../../base/run-keys.js';
-import type { Admin } from '../../servers/admin-commands.js';
-import type { DetectedChange, ChangeDetector } from '../../servers/admin-commands.js';
+import type { Admin, DetectedChange, ChangeDetector } from '../../servers/admin-commands.js';
 import { infoOf } from './redis-facts.js';
 
 /** Expiry of the test key in ms, in case this run is killed before it deletes the key. */

@@ -2,11 +2,10 @@
  * Inspects ZooKeeper servers. Each lock is a znode (a node in ZooKeeper's tree). The holder and each waiting client own
  * one child of this znode. The znode itself still exists when the lock is free.
  */
-import type { Admin } from '../../servers/admin-commands.js';
+import type { Admin, AdminCommands } from '../../servers/admin-commands.js';
 import { openZookeeperAdmin } from './zookeeper-admin.js';
 import { modeIn } from './zookeeper-four-letter-words.js';
 import { childrenOf, lockName, queueOf } from './zookeeper-locks.js';
-import type { AdminCommands } from '../../servers/admin-commands.js';
 import type { LeaseRules } from '../../servers/lease-rules.js';
 
 const settingNames = ['tickTime', 'initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout'] as const;

@@ -6,8 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { fromErrorData } from '../../contract/errors.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import { LockbenchError, type Endpoint, type FaultLink, type LinkState, type ErrorData } from '../../contract/index.js';
-import { refuseTls } from './proxy.js';
-import type { ProxySettings } from './proxy.js';
+import { refuseTls, type ProxySettings } from './proxy.js';
 import type { SwitchRule } from './switch.js';
 
 export interface Route extends Pick<ProxySettings, 'redials'> {

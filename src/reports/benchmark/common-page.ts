@@ -6,8 +6,7 @@ import { formatNumber } from '../../base/units.js';
 import type { Result, RunResult } from '../../contract/index.js';
 import { windowMs } from '../../measure/metrics/warnings/of-measurement.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
-import type { Subject } from '../../rules/subject.js';
-import { subjectOf } from '../../rules/subject.js';
+import { subjectOf, type Subject } from '../../rules/subject.js';
 import { startupWords } from '../../user-code/permission.js';
 import type { Summary } from '../shared/first-screen.js';
 import {

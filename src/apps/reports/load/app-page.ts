@@ -1,8 +1,7 @@
 /** The report of an application's load test. */
 import { omit } from '../../../base/omit.js';
 import { formatNumber, formatSettingMs, formatUs } from '../../../base/units.js';
-import type { CallFigures, Result, RunResult } from '../../../contract/index.js';
-import { exitCodes } from '../../../contract/index.js';
+import { exitCodes, type CallFigures, type Result, type RunResult } from '../../../contract/index.js';
 import { appSubject } from '../../../rules/subject.js';
 import { missedFaults } from '../../../verify/checks/shared/run-checks.js';
 import { reasonOf, sentence } from '../../../reports/shared/evidence.js';

@@ -1,8 +1,6 @@
 import type { Cancel, LockbenchError, RedisNode } from '../../../contract/index.js';
-import { PersistentConnection } from './link.js';
-import type { LinkEvents, LinkSettings } from './link.js';
-import { Pool } from './pool.js';
-import type { BorrowedConnection } from './pool.js';
+import { PersistentConnection, type LinkEvents, type LinkSettings } from './link.js';
+import { Pool, type BorrowedConnection } from './pool.js';
 import { Subscriber, type OnMessage, type OnState } from './subscriber.js';
 
 type IncarnationListener = (incarnation: number, up: boolean) => void;

@@ -2,11 +2,9 @@
  * Additional connections to one server, for commands that block their connection, such as WAIT. Connections are opened
  * when they are needed, and reused.
  */
-import { LockbenchError } from '../../../contract/index.js';
-import type { Cancel, RedisConnection } from '../../../contract/index.js';
+import { LockbenchError, type Cancel, type RedisConnection } from '../../../contract/index.js';
 import { BorrowQueue } from '../../shared/borrow-queue.js';
-import { PersistentConnection } from './link.js';
-import type { LinkEvents } from './link.js';
+import { PersistentConnection, type LinkEvents } from './link.js';
 
 /** Maximum number of additional connections to one server, including those that are being opened. */
 export const maxBorrowed = 64;
