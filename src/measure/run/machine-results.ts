@@ -1,6 +1,6 @@
 /** Calculates the results of each machine, if the workers run on several machines. */
 import type { MachineResult, Plan, StrategyPlan } from '../../contract/index.js';
-import { addHistogram, emptyHistogram } from '../record/histogram.js';
+import { mergedHistogram } from '../record/histogram.js';
 import { summariseLatency } from '../record/hdr.js';
 import type { MachineRound, Round } from '../record/round.js';
 import { liveIndex, type WorkerColumns } from '../record/shared.js';
@@ -13,8 +13,8 @@ export function machineRounds(
 ): readonly MachineRound[] {
   return workersByMachine(machines, workers).map((own) => ({
     grants: own.reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0),
-    acquire: sumOf(own.map(({ histograms }) => histograms.acquire)),
-    wait: sumOf(own.map(({ histograms }) => histograms.response)),
+    acquire: mergedHistogram(own.map(({ histograms }) => histograms.acquire)),
+    wait: mergedHistogram(own.map(({ histograms }) => histograms.response)),
   }));
 }
 
@@ -31,16 +31,10 @@ export function machineResults(
     return {
       name,
       throughputHz: ms === 0 ? 0 : (own.reduce((sum, { grants }) => sum + grants, 0) * 1000) / ms,
-      acquireUs: summariseLatency(sumOf(own.map(({ acquire }) => acquire))),
-      waitUs: summariseLatency(sumOf(own.map(({ wait }) => wait))),
+      acquireUs: summariseLatency(mergedHistogram(own.map(({ acquire }) => acquire))),
+      waitUs: summariseLatency(mergedHistogram(own.map(({ wait }) => wait))),
       roundTripsUs: servers.map(({ host, port }) => roundTripsUs[`${host}:${port}`] ?? null),
       clockErrorMs,
     };
   });
-}
-
-function sumOf(histograms: readonly Float64Array[]): Float64Array {
-  const sum = emptyHistogram();
-  for (const histogram of histograms) addHistogram(sum, histogram);
-  return sum;
 }

@@ -119,9 +119,10 @@ export function medianUs(histogram: Float64Array): number | null {
   return ns === null ? null : ns / 1000;
 }
 
-export function mergeErrors(reports: readonly WorkerReport[]): Record<string, number> {
+/** Adds up the error counts of several workers or rounds, by error code. */
+export function mergeErrors(parts: readonly Pick<WorkerReport, 'errors'>[]): Record<string, number> {
   const merged: Record<string, number> = {};
-  for (const { errors } of reports)
+  for (const { errors } of parts)
     for (const [code, count] of Object.entries(errors)) merged[code] = (merged[code] ?? 0) + count;
   return merged;
 }

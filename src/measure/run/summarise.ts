@@ -17,7 +17,7 @@ import type { AppSteps } from './app-steps.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import { topologyWithoutFaults } from './servers-in-use.js';
-import type { UncontendedResults, RoundCounts } from './round-summary.js';
+import { mergeErrors, type UncontendedResults, type RoundCounts } from './round-summary.js';
 import { accountOf } from './outages/account.js';
 import type { Durability } from './durability.js';
 import { mergeHistograms, windowMs, type Round } from '../record/round.js';
@@ -212,7 +212,7 @@ function errorsOf(
 ): RunResult['errors'] {
   // An adapter's errors on uncontended keys are the clearest ones, because none of them can mean a busy key.
   const uncontended = env === undefined ? [] : (free?.windows ?? []).map(({ result }) => result);
-  return sumErrors([...rounds.map(({ round }) => round), ...uncontended]);
+  return mergeErrors([...rounds.map(({ round }) => round), ...uncontended]);
 }
 
 /** Returns the errors of all phases. From the late-release phase, only the servers' error replies count, because a correct lock may throw there. */
@@ -452,11 +452,4 @@ function combineResources(rounds: readonly Resources[]): Resources {
 /** Returns the requests that started per second. Null if no time was measured. */
 function startedHz(rounds: readonly EvaluatedRound[], durationMs: number): number | null {
   return durationMs === 0 ? null : (sum(rounds, ({ round }) => round.startedInWindow) * 1000) / durationMs;
-}
-
-function sumErrors(rounds: readonly Pick<Round, 'errors'>[]): Record<string, number> {
-  const errors: Record<string, number> = {};
-  for (const round of rounds)
-    for (const [code, count] of Object.entries(round.errors)) errors[code] = (errors[code] ?? 0) + count;
-  return errors;
 }
