@@ -65,8 +65,8 @@ export function summarise(
     rounds.find((_, at) => repeats[at].violations > 0) ??
     rounds.find(({ round }) => round.course?.outages.some(({ silentServers }) => silentServers.length > 0)) ??
     rounds[0];
-  const combined = combineRounds(rounds.map(({ round }) => round));
   const timed = rounds.map(({ round }) => round);
+  const combined = combineRounds(timed);
   const requests = totalRequests(rounds);
   const account = { ...accountOf(timed), ...trafficOfRun(timed) };
   const waits = waitsOf(plan, timed, histograms);
@@ -132,11 +132,8 @@ export function summarise(
     errorTable: errorTableOf(errorTablesOf(checked, free), strategy.topology),
     claims: strategy.claims,
     unreachable: [...new Set(rounds.flatMap(({ round }) => round.history.unreachable))],
-    fairness: fairnessOf(
-      plan,
-      rounds.map(({ round }) => round),
-    ),
-    ...localHandoffsOf(rounds.map(({ round }) => round)),
+    fairness: fairnessOf(plan, timed),
+    ...localHandoffsOf(timed),
     ...worstSoak(timed),
     ...account,
     ...waits,
@@ -145,7 +142,7 @@ export function summarise(
       rounds.flatMap(({ keyLogs }) => keyLogs),
       allKeys,
     ),
-    ...contentionOf(rounds.map(({ round }) => round)),
+    ...contentionOf(timed),
     backlog: {
       peak: Math.max(0, ...rounds.map(({ round }) => round.backlog.peak)),
       dropped: sum(rounds, ({ round }) => round.backlog.dropped),
@@ -155,7 +152,7 @@ export function summarise(
     detectionPower,
     wasContended: wasContended(timed),
     faults,
-    ...worstFailover(rounds.map(({ round }) => round)),
+    ...worstFailover(timed),
     trials: plan.trials
       ? { count: rounds.length, violated: repeats.filter(({ violations }) => violations > 0).length }
       : null,
