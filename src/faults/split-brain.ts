@@ -16,6 +16,7 @@ import {
 } from './shared/sentinel.js';
 import { promotePostgres, waitAtCommitsFor } from '../backends/postgres/postgres-replicas.js';
 import { splitOffMinority } from './shared/minority-split.js';
+import { sum } from '../base/sum.js';
 
 interface SplitBrainOptions {
   readonly minReplicas: number;
@@ -31,10 +32,7 @@ const isolationText = (client: string): string =>
 
 async function countLockCommands(server: FaultServer): Promise<number> {
   const stats = String(await server.call('INFO', 'commandstats'));
-  return [...stats.matchAll(lockCommands)].reduce(
-    (sum, [, calls, refused]) => sum + Number(calls) + Number(refused),
-    0,
-  );
+  return sum([...stats.matchAll(lockCommands)], ([, calls, refused]) => Number(calls) + Number(refused));
 }
 
 /**

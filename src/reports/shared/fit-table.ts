@@ -3,6 +3,7 @@ import { countOf } from '../../base/words.js';
 import type { Table } from './page.js';
 import { wrap } from './text.js';
 import { stringWidth } from './width.js';
+import { sum } from '../../base/sum.js';
 
 const gap = 2;
 const leastTextWidth = 20;
@@ -27,10 +28,7 @@ export function withWrappedColumn(table: Table, width: number): Table {
   const widest = (texts: readonly string[]): number => Math.max(...texts.map((text) => stringWidth(text)));
   const labelWidth = widest([table.label, ...table.rows.map(({ label }) => label)]);
   const others = table.columns.filter((column) => column !== wrapped);
-  const othersWidth = others.reduce(
-    (sum, { title, cells }) => sum + gap + widest([title, ...cells.map(({ text }) => text)]),
-    0,
-  );
+  const othersWidth = sum(others, ({ title, cells }) => gap + widest([title, ...cells.map(({ text }) => text)]));
   const indent = table.rows.some(({ heading }) => heading !== undefined) ? 2 : 0;
   const textWidth = Math.max(leastTextWidth, width - indent - labelWidth - othersWidth - gap);
   const lines = wrapped.cells.map(({ text }) => wrap(text, textWidth).flatMap((line) => cutInto(line, textWidth)));

@@ -13,6 +13,7 @@ import { correctionOf, type Correction } from './unsent.js';
 import { evaluateFailover } from '../failover/recovery-verdict.js';
 import { subjectOf } from '../../../rules/subject.js';
 import { lastActivityOf } from './last-activity.js';
+import { sum } from '../../../base/sum.js';
 
 /** Returns how long a normal reply takes. With long jobs, every request may have waited, but its last attempt has not. */
 function quickReplyMs({ service, acquire }: Pick<Histograms, 'service' | 'acquire'>, quantile: number): number {
@@ -90,8 +91,7 @@ export function withOutages(
 }
 
 function totalUnsent(parts: readonly Pick<Round, 'unsent'>[]): UnsentRequests {
-  const total = (name: keyof UnsentRequests): number =>
-    parts.reduce((sum, { unsent }) => sum + (unsent?.[name] ?? 0), 0);
+  const total = (name: keyof UnsentRequests): number => sum(parts, ({ unsent }) => unsent?.[name] ?? 0);
   return { count: total('count'), failed: total('failed'), open: total('open'), surplus: total('surplus') };
 }
 
@@ -114,9 +114,9 @@ export function accountOf(
     .flatMap((round) => round.cutOff ?? [])
     .sort((one, other) => other.ms - one.ms)
     .at(0);
-  const cutShortJobs = rounds.reduce((sum, round) => sum + (round.cutShortJobs ?? 0), 0);
-  const assumedLeaseStops = rounds.reduce((sum, round) => sum + (round.assumedLeaseStops ?? 0), 0);
-  const overrunJobs = rounds.reduce((sum, round) => sum + (round.overrunJobs ?? 0), 0);
+  const cutShortJobs = sum(rounds, (round) => round.cutShortJobs ?? 0);
+  const assumedLeaseStops = sum(rounds, (round) => round.assumedLeaseStops ?? 0);
+  const overrunJobs = sum(rounds, (round) => round.overrunJobs ?? 0);
   const longestJobs = rounds.flatMap((round) => round.longestMeasuredJobMs ?? []);
   // The longest outage without recovery is the one that the reports describe.
   const stuckMs = ({ outages }: Round): number => Math.max(0, ...outages.filter((one) => !one.hasEnded).map(lengthOf));
