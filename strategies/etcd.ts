@@ -18,7 +18,7 @@ import type {
   StrategyEnv,
 } from '../src/contract/index.js';
 import { EtcdQueuePlace, type Seen } from './shared/etcd-place.js';
-import { Lease, letGo } from './shared/lease.js';
+import { Lease, letGo, maxExtensionsOption } from './shared/lease.js';
 import { UnconfirmedReleases } from './shared/unconfirmed-releases.js';
 import { acquireWithRetry, type Try } from '../src/base/retry.js';
 
@@ -136,13 +136,7 @@ export default {
       roundTrips: 8,
       help: 'timeout of each request to etcd, which is unresponsive during a leader election',
     },
-    maxExtensions: {
-      kind: 'integer',
-      default: 10,
-      min: 0,
-      max: 1_000_000,
-      help: 'maximum number of renewals per lease',
-    },
+    maxExtensions: maxExtensionsOption,
   },
   guarantees: (_, { nodes }) => ({
     claims: {

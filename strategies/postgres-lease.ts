@@ -21,7 +21,7 @@ import type {
 import { defaultTtlRules } from '../src/contract/strategy.js';
 import { CancelSource } from '../src/base/cancel.js';
 import { acquireWithRetry, type Try } from '../src/base/retry.js';
-import { Lease, letGo } from './shared/lease.js';
+import { Lease, letGo, maxExtensionsOption } from './shared/lease.js';
 
 interface LeaseOptions {
   readonly timeout: number;
@@ -173,13 +173,7 @@ export default {
       roundTrips: 4,
       help: 'timeout of each SQL statement',
     },
-    maxExtensions: {
-      kind: 'integer',
-      default: 10,
-      min: 0,
-      max: 1_000_000,
-      help: 'maximum number of renewals per lease',
-    },
+    maxExtensions: maxExtensionsOption,
   },
   guarantees: () => ({
     claims: {

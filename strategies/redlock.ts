@@ -18,7 +18,7 @@ import type {
   StrategyEnv,
   Topology,
 } from '../src/contract/index.js';
-import { Lease, letGo } from './shared/lease.js';
+import { Lease, letGo, maxExtensionsOption } from './shared/lease.js';
 import { Releases, type OnAnswer } from './shared/releases.js';
 import { acquireWithRetry, type Try } from '../src/base/retry.js';
 import {
@@ -215,13 +215,7 @@ export default {
       max: 0.5,
       help: 'fraction of the TTL reserved as a margin for clock drift. 0.01 means 1 %',
     },
-    maxExtensions: {
-      kind: 'integer',
-      default: 10,
-      min: 0,
-      max: 1_000_000,
-      help: 'maximum number of renewals per lease',
-    },
+    maxExtensions: maxExtensionsOption,
     ...releaseOptions,
   },
   scripts: [compareAndDelete, compareAndExpire],

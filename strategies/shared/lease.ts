@@ -111,3 +111,12 @@ export class Lease implements Grant {
 export function letGo(grant: Grant): void {
   if (grant instanceof Lease) grant.letGo();
 }
+
+/** The option `maxExtensions`, which limits `Lease.extensions`. */
+export const maxExtensionsOption = {
+  kind: 'integer',
+  default: 10,
+  min: 0,
+  max: 1_000_000,
+  help: 'maximum number of renewals per lease',
+} as const;

@@ -11,7 +11,7 @@ import type {
   Reply,
   StrategyEnv,
 } from '../../src/contract/index.js';
-import { Lease, letGo } from './lease.js';
+import { Lease, letGo, maxExtensionsOption } from './lease.js';
 import { Releases, type OnAnswer } from './releases.js';
 import { acquireWithRetry, type Try } from '../../src/base/retry.js';
 import { checksOwner, isOwned, scripted, type OwnerCommands } from './owner-commands.js';
@@ -32,13 +32,7 @@ export const singleOptions = {
     roundTrips: 4,
     help: 'timeout of each Redis command',
   },
-  maxExtensions: {
-    kind: 'integer',
-    default: 10,
-    min: 0,
-    max: 1_000_000,
-    help: 'maximum number of renewals per lease',
-  },
+  maxExtensions: maxExtensionsOption,
 } as const;
 
 export interface LockCommands {
