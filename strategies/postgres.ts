@@ -13,14 +13,13 @@ import type {
   LockSession,
   LockStrategy,
   ReleaseOutcome,
-  SqlFailure,
   BorrowedSession,
   SqlServer,
   StrategyEnv,
 } from '../src/contract/index.js';
 import { defaultTtlRules } from '../src/contract/strategy.js';
 import { Lease } from './shared/lease.js';
-import { acquireWithRetry, type Try } from '../src/base/retry.js';
+import { acquireWithRetry, failedTry, type Try } from '../src/base/retry.js';
 
 interface PostgresOptions {
   readonly timeout: number;
@@ -164,10 +163,6 @@ class PostgresSession implements LockSession {
     this.#held.clear();
     return Promise.resolve();
   }
-}
-
-function failedTry(failure: SqlFailure): Exclude<Try, { kind: 'granted' }> {
-  return failure.fate === 'not-executed' ? { kind: 'refused', why: 'unreachable' } : { kind: 'unknown', failure };
 }
 
 export default {

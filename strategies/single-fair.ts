@@ -21,6 +21,7 @@ import { compareAndExpire } from './shared/scripts.js';
 import single from './single.js';
 import { singleOptions, SingleSession, type SingleOptions } from './shared/single-session.js';
 import { checkServers } from './fair-queue/check-servers.js';
+import { failedTry } from '../src/base/retry.js';
 
 class FairSession extends SingleSession {
   readonly #queue: FairQueue;
@@ -31,8 +32,7 @@ class FairSession extends SingleSession {
       timeoutMs: options.timeout,
       quorum: 1,
       driftMs: () => 0,
-      unanswered: (failure) =>
-        failure.fate === 'not-executed' ? { kind: 'refused', why: 'unreachable' } : { kind: 'unknown', failure },
+      unanswered: failedTry,
     });
   }
 

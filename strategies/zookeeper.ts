@@ -18,11 +18,10 @@ import type {
   Topology,
   Znode,
   ZookeeperEnsemble,
-  ZookeeperFailure,
   ZookeeperSession,
 } from '../src/contract/index.js';
 import { NodeRemovals } from './shared/node-removals.js';
-import { acquireWithRetry, type Try } from '../src/base/retry.js';
+import { acquireWithRetry, failedTry, type Try } from '../src/base/retry.js';
 import { SessionLease } from './shared/session-lease.js';
 
 interface ZookeeperOptions {
@@ -293,10 +292,6 @@ export function inOrder(names: readonly string[]): readonly string[] {
     .filter(([number]) => !Number.isNaN(number))
     .sort(([a], [b]) => (a - b) | 0)
     .map(([, name]) => name);
-}
-
-function failedTry(failure: ZookeeperFailure): Try {
-  return failure.fate === 'not-executed' ? unreachable : { kind: 'unknown', failure };
 }
 
 function guarantees(_: ZookeeperOptions, { nodes }: Topology): ReturnType<LockStrategy['guarantees']> {

@@ -7,6 +7,7 @@ import type {
   AcquireOutcome,
   AcquireRequest,
   FailedAttempt,
+  Failure,
   Grant,
   RetryPlan,
   RetryPolicy,
@@ -44,6 +45,11 @@ export type Try =
       readonly isLocalHandoff?: boolean;
     }
   | FailedAttempt;
+
+/** Returns the result of an attempt whose command failed. The client may hold the lock if the command was executed. */
+export function failedTry(failure: Failure): FailedAttempt {
+  return failure.fate === 'not-executed' ? { kind: 'refused', why: 'unreachable' } : { kind: 'unknown', failure };
+}
 
 /**
  * Waits before the next attempt to get the lock, normally for `delayMs`. May return earlier if the lock is free.
