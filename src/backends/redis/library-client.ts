@@ -6,7 +6,6 @@ import { monotonicMs } from '../../base/client-clock.js';
 import { after, yieldTurn } from '../../base/clock.js';
 import {
   LockbenchError,
-  type Failure,
   type LibraryClientName,
   type LibraryClientOptions,
   type LibraryServers,
@@ -35,32 +34,11 @@ export async function openLibraryClient(request: ClientRequest): Promise<Backend
   };
 }
 
-interface Factory {
-  readonly open: typeof import('./library-ioredis.js').createCountedIoredis;
-  readonly openSentinel: typeof import('./library-ioredis.js').createCountedSentinel;
-  readonly openCluster: typeof import('./library-node-redis.js').createCountedCluster;
-  readonly failureOf: (error: unknown) => Failure | null;
-}
+/** The files for ioredis and for node-redis export the same functions. */
+type Factory = typeof import('./library-node-redis.js');
 
-async function clientFactory(request: ClientRequest): Promise<Factory> {
-  if (libraryClientOf(request) === 'ioredis') {
-    const { createCountedIoredis, createCountedSentinel, createCountedCluster, ioredisFailure } =
-      await import('./library-ioredis.js');
-    return {
-      open: createCountedIoredis,
-      openSentinel: createCountedSentinel,
-      openCluster: createCountedCluster,
-      failureOf: ioredisFailure,
-    };
-  }
-  const { createCountedNodeRedis, createCountedSentinel, createCountedCluster, nodeRedisFailure } =
-    await import('./library-node-redis.js');
-  return {
-    open: createCountedNodeRedis,
-    openSentinel: createCountedSentinel,
-    openCluster: createCountedCluster,
-    failureOf: nodeRedisFailure,
-  };
+function clientFactory(request: ClientRequest): Promise<Factory> {
+  return libraryClientOf(request) === 'ioredis' ? import('./library-ioredis.js') : import('./library-node-redis.js');
 }
 
 function libraryClientOf(request: ClientRequest): LibraryClientName {
@@ -118,11 +96,13 @@ class Servers implements LibraryServers {
   #open(options: LibraryClientOptions, eventsOf: (endpoint: NodeEndpoint) => WatchedEvents): readonly CountedClient[] {
     const { endpoints, factory, watch } = this;
     const [first] = endpoints;
-    if (this.isRedisCluster) return [factory.openCluster(endpoints, options, watch, eventsOf(first))];
+    if (this.isRedisCluster) return [factory.createCountedCluster(endpoints, options, watch, eventsOf(first))];
     if (this.request.isPrimaryOnly !== true)
-      return endpoints.map((endpoint, node) => factory.open(node, endpoint, options, watch, eventsOf(endpoint)));
-    if (first.sentinel === undefined) return [factory.open(0, first, options, watch, eventsOf(first))];
-    return [factory.openSentinel(first.sentinel, endpoints, options, watch, eventsOf(first))];
+      return endpoints.map((endpoint, node) =>
+        factory.createCountedClient(node, endpoint, options, watch, eventsOf(endpoint)),
+      );
+    if (first.sentinel === undefined) return [factory.createCountedClient(0, first, options, watch, eventsOf(first))];
+    return [factory.createCountedSentinel(first.sentinel, endpoints, options, watch, eventsOf(first))];
   }
 
   options(): Readonly<Record<string, unknown>> {

@@ -18,7 +18,7 @@ import {
   type WatchedEvents,
 } from './library-meter.js';
 
-export function createCountedIoredis(
+export function createCountedClient(
   node: number,
   endpoint: NodeEndpoint,
   { ioredis, reconnectMs }: LibraryClientOptions,
@@ -86,7 +86,7 @@ export function createCountedSentinel(
     ...(tls && { sentinelTLS: {} }),
     natMap: reportedAddresses(role, endpoints),
   };
-  return createCountedIoredis(0, primary, { ...options, ioredis }, watch, events);
+  return createCountedClient(0, primary, { ...options, ioredis }, watch, events);
 }
 
 /** Creates an ioredis `Cluster` client whose commands are counted. It connects to each server on first use. */
@@ -187,7 +187,7 @@ function countFailures(redis: Redis, node: number, pipelined: Pipelined, watch: 
     if (isNew) {
       const { reject } = command;
       command.reject = (error: Error) => {
-        const failure = ioredisFailure(error);
+        const failure = failureOf(error);
         // Ignores errors of CLIENT SETINFO, because older Redis servers do not know this command. Also ignores
         // redirections in a Redis Cluster, because ioredis follows them.
         if (failure !== null && command.name !== 'client' && !/^(MOVED|ASK) /.test(error.message))
@@ -204,7 +204,7 @@ function countFailures(redis: Redis, node: number, pipelined: Pipelined, watch: 
 }
 
 /** Converts an error of ioredis to a `Failure`. Returns null if the error does not come from ioredis. */
-export function ioredisFailure(error: unknown): Failure | null {
+export function failureOf(error: unknown): Failure | null {
   if (!(error instanceof Error)) return null;
   const { name, message } = error;
   if (name === 'ReplyError') return serverFailure(message, true);

@@ -48,7 +48,7 @@ function connectionOptions(endpoint: NodeEndpoint, { nodeRedis, reconnectMs }: L
   };
 }
 
-export function createCountedNodeRedis(
+export function createCountedClient(
   node: number,
   endpoint: NodeEndpoint,
   options: LibraryClientOptions,
@@ -178,7 +178,7 @@ function countCommands(client: Client, node: number, watch: LibraryMeter): void 
         return reply;
       },
       (error: unknown) => {
-        const failure = nodeRedisFailure(error);
+        const failure = failureOf(error);
         // A Cluster client follows redirections, so they are no failures.
         if (failure !== null && !/^(MOVED|ASK) /.test(failure.message)) watch.failedWith(node, failure);
         if (failure === null || error instanceof ErrorReply) watch.answered();
@@ -189,7 +189,7 @@ function countCommands(client: Client, node: number, watch: LibraryMeter): void 
 }
 
 /** Converts an error of node-redis to a `Failure`. Returns null if the error does not come from node-redis. */
-export function nodeRedisFailure(error: unknown): Failure | null {
+export function failureOf(error: unknown): Failure | null {
   if (error instanceof ErrorReply) return serverFailure(error.message, true);
   if (!(error instanceof Error)) return null;
   const text = error.message === '' ? error.constructor.name : error.message;
