@@ -37,12 +37,7 @@ export function createCountedClient(
   };
   const redis = new Redis(options);
   count(redis, node, watch);
-  redis.on('ready', () => events.up());
-  // Without a listener for 'error', ioredis would print its errors.
-  redis.on('error', (error: Error) => {
-    if (credentialErrors.test(error.message)) events.refused(error.message);
-  });
-  redis.connect().catch(() => {});
+  connect(redis, events);
   return {
     client: redis,
     isUp: () => redis.status === 'ready',
@@ -117,11 +112,7 @@ export function createCountedCluster(
       watch.failedWith(0, downFailure('the Cluster client is not ready'));
     return send(command, ...rest);
   };
-  cluster.on('ready', () => events.up());
-  cluster.on('error', (error: Error) => {
-    if (credentialErrors.test(error.message)) events.refused(error.message);
-  });
-  cluster.connect().catch(() => {});
+  connect(cluster, events);
   return {
     client: cluster,
     isUp: () => cluster.status === 'ready',
@@ -132,6 +123,15 @@ export function createCountedCluster(
       for (const stream of streams) stream?.destroy();
     },
   };
+}
+
+function connect(client: Redis | Cluster, events: WatchedEvents): void {
+  client.on('ready', () => events.up());
+  // Without a listener for 'error', ioredis would print its errors.
+  client.on('error', (error: Error) => {
+    if (credentialErrors.test(error.message)) events.refused(error.message);
+  });
+  client.connect().catch(() => {});
 }
 
 function count(redis: Redis, node: number, watch: LibraryMeter): void {
