@@ -125,6 +125,18 @@ export async function ensureWithin<T>(
   return result;
 }
 
+/**
+ * Asserts that a waiting client has acquired the lock at most `limitMs` after the lock became free.
+ * @param client Begins the message, such as "the next client".
+ * @param event What made the lock free, such as "the release".
+ */
+export function ensurePrompt(client: string, tookMs: number, event: string, limitMs: number): void {
+  ensure(
+    tookMs <= limitMs,
+    `${client} acquired the lock too late: ${tookMs.toFixed(0)} ms after ${event} (limit: ${limitMs} ms)`,
+  );
+}
+
 /** Time in ms to wait for a client to send its lock request. Some clients subscribe to a channel first. */
 export const apartMs = 25;
 

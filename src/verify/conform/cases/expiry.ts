@@ -1,5 +1,5 @@
 import { nowMs } from '../../../base/clock.js';
-import { delayUntil, ensureBusy } from '../steps.js';
+import { delayUntil, ensureBusy, ensurePrompt } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup } from '../types.js';
 import { ensure, forHowLong } from '../verify.js';
@@ -13,10 +13,7 @@ const waitMs = 2_000;
 function ensureOnTime(validUntilMs: number): void {
   const lateMs = nowMs() - validUntilMs;
   ensure(lateMs >= 0, `another client acquired the lock ${(-lateMs).toFixed(1)} ms before the holder's lease expired`);
-  ensure(
-    lateMs <= slackMs,
-    `the next client acquired the lock too late: ${lateMs.toFixed(0)} ms after the lease had expired (limit: ${slackMs} ms)`,
-  );
+  ensurePrompt('the next client', lateMs, 'the lease had expired', slackMs);
 }
 
 export default {

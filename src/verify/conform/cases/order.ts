@@ -1,7 +1,7 @@
 import { CancelSource } from '../../../base/cancel.js';
 import { delay, nowMs } from '../../../base/clock.js';
 import { limits } from '../limits.js';
-import { apartMs, contend, enqueue, ensureNothingLeft, release } from '../steps.js';
+import { apartMs, contend, enqueue, ensureNothingLeft, release, ensurePrompt } from '../steps.js';
 import type { CaseGroup, Client, Interval, OtherProcess, CaseContext } from '../types.js';
 import { ensure } from '../verify.js';
 
@@ -120,11 +120,7 @@ export default {
           lateMs >= 0,
           `a waiting client acquired the lock ${(-lateMs).toFixed(1)} ms before the holder's lease expired`,
         );
-        ensure(
-          lateMs <= promptMs,
-          `the first waiting client acquired the lock too late: ${lateMs.toFixed(0)} ms after the lease had ` +
-            `expired (limit: ${promptMs} ms)`,
-        );
+        ensurePrompt('the first waiting client', lateMs, 'the lease had expired', promptMs);
       },
     },
     {
@@ -139,10 +135,7 @@ export default {
         await useOnce(dead, key, longMs);
         await dead.kill();
         const tookMs = await timeToHandOver(releaseLock, waiter, key);
-        ensure(
-          tookMs <= promptMs,
-          `the next waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
-        );
+        ensurePrompt('the next waiting client', tookMs, 'the release', promptMs);
       },
     },
     {
@@ -161,10 +154,7 @@ export default {
         frozen.freeze();
         await delay(ttlMs);
         const tookMs = await timeToHandOver(releaseLock, waiter, key);
-        ensure(
-          tookMs <= promptMs,
-          `the next waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
-        );
+        ensurePrompt('the next waiting client', tookMs, 'the release', promptMs);
       },
     },
     {
@@ -182,11 +172,7 @@ export default {
         await useOnce(frozen, key, ttlMs);
         frozen.freeze();
         const tookMs = await timeToHandOver(releaseLock, waiter, key);
-        const mostMs = ttlMs + promptMs;
-        ensure(
-          tookMs <= mostMs,
-          `the next waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${mostMs} ms)`,
-        );
+        ensurePrompt('the next waiting client', tookMs, 'the release', ttlMs + promptMs);
       },
     },
     {
@@ -210,10 +196,7 @@ export default {
         await release(one, grant);
         const next = await pending;
         const tookMs = nowMs() - releasedMs;
-        ensure(
-          tookMs <= promptMs,
-          `the next waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
-        );
+        ensurePrompt('the next waiting client', tookMs, 'the release', promptMs);
         await release(waiter, next);
         await ensureNothingLeft(world, [one, other, waiter], 'two waiting clients gave up, and the lock was released');
       },

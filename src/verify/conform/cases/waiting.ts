@@ -1,7 +1,7 @@
 import { delay, nowMs } from '../../../base/clock.js';
 import { noCancel } from '../../../base/cancel.js';
 import { retryPolicy } from '../../../base/retry.js';
-import { ensureNothingLeft, isGranted, release } from '../steps.js';
+import { ensureNothingLeft, isGranted, release, ensurePrompt } from '../steps.js';
 import { limits } from '../limits.js';
 import type { CaseGroup, Client } from '../types.js';
 import { ensure, ensureKind } from '../verify.js';
@@ -42,10 +42,7 @@ export default {
         await releaseLock();
         const grant = await waiting;
         const tookMs = nowMs() - releasedMs;
-        ensure(
-          tookMs <= promptMs,
-          `the waiting client acquired the lock too late: ${tookMs.toFixed(0)} ms after the release (limit: ${promptMs} ms)`,
-        );
+        ensurePrompt('the waiting client', tookMs, 'the release', promptMs);
         await release(other, grant);
         await ensureNothingLeft(world, [one, other], 'both clients released the lock');
       },
