@@ -1,5 +1,5 @@
 import { after, delay, nowMs } from '../../base/clock.js';
-import type { AcquireOutcome, Grant } from '../../contract/index.js';
+import type { AcquireOutcome, Grant, AcquireRequest } from '../../contract/index.js';
 import { limits } from './limits.js';
 import type { Client, Contention, Interval, CaseContext } from './types.js';
 import { ensure, shown, forHowLong, ensureKind } from './verify.js';
@@ -72,27 +72,38 @@ export async function release(client: Client, grant: Grant): Promise<void> {
   ensureKind(outcome, 'released', 'the holder released its lock, but release()');
 }
 
-const contendWaitMs = 10_000;
-const insideMs = 1;
-
 /**
  * Acquires and releases the lock `cycles` times. Returns the start and the end of each period in which the client held
  * the lock.
  */
-export async function contend(
+export async function acquireRepeatedly(
   client: Client,
-  { key, cycles, startMs, ttlMs = limits.leaseMs }: Contention,
-): Promise<readonly Interval[]> {
+  key: string,
+  request: Partial<AcquireRequest>,
+  cycles: number,
+  inside: () => Promise<void>,
+): Promise<Interval[]> {
   const intervals: Interval[] = [];
-  await delayUntil(startMs);
   for (let i = 0; i < cycles; i += 1) {
-    const grant = await client.hold(key, { ttlMs, waitMs: contendWaitMs });
+    const grant = await client.hold(key, request);
     const enterMs = nowMs();
-    await delay(insideMs);
+    await inside();
     intervals.push({ enterMs, leaveMs: nowMs(), validUntilMs: grant.validUntilMs });
     await client.release(grant);
   }
   return intervals;
+}
+
+const contendWaitMs = 10_000;
+const insideMs = 1;
+
+/** Starts at `startMs` to acquire the lock repeatedly, and holds it briefly each time. */
+export async function contend(
+  client: Client,
+  { key, cycles, startMs, ttlMs = limits.leaseMs }: Contention,
+): Promise<readonly Interval[]> {
+  await delayUntil(startMs);
+  return acquireRepeatedly(client, key, { ttlMs, waitMs: contendWaitMs }, cycles, () => delay(insideMs));
 }
 
 export function ensureApart(intervals: readonly Interval[]): void {

@@ -1,26 +1,9 @@
 import { nowMs, yieldTurn } from '../../../base/clock.js';
-import { ensureApart, ensureBusy, isGranted, release } from '../steps.js';
-import type { CaseGroup, Client, Interval, CaseContext } from '../types.js';
+import { ensureApart, ensureBusy, isGranted, release, acquireRepeatedly } from '../steps.js';
+import type { CaseGroup, Client, CaseContext } from '../types.js';
 import { ensure, shown } from '../verify.js';
 
 const waitMs = 15_000;
-
-async function acquireRepeatedly(
-  client: Client,
-  key: string,
-  count: number,
-  inside: () => Promise<void>,
-): Promise<Interval[]> {
-  const intervals: Interval[] = [];
-  for (let i = 0; i < count; i += 1) {
-    const grant = await client.hold(key, { waitMs });
-    const enterMs = nowMs();
-    await inside();
-    intervals.push({ enterMs, leaveMs: nowMs(), validUntilMs: grant.validUntilMs });
-    await client.release(grant);
-  }
-  return intervals;
-}
 
 function openMany(world: CaseContext, count: number): Promise<readonly Client[]> {
   return Promise.all(Array.from({ length: count }, () => world.open()));
@@ -156,7 +139,9 @@ export default {
           await yieldTurn();
           inside -= 1;
         };
-        const contenders = Array.from({ length: 12 }, (_, i) => acquireRepeatedly(clients[i % 4], key, 4, work));
+        const contenders = Array.from({ length: 12 }, (_, i) =>
+          acquireRepeatedly(clients[i % 4], key, { waitMs }, 4, work),
+        );
         const intervals = (await Promise.all(contenders)).flat();
         ensureApart(intervals);
         ensure(maxInside === 1, `${maxInside} clients held the lock at the same time`);
@@ -180,7 +165,7 @@ export default {
         value = 0;
         const clients = await openMany(world, 2);
         const key = world.freshKey();
-        await Promise.all([0, 1, 2, 3].map((i) => acquireRepeatedly(clients[i % 2], key, 8, update)));
+        await Promise.all([0, 1, 2, 3].map((i) => acquireRepeatedly(clients[i % 2], key, { waitMs }, 8, update)));
         ensure(
           value === 32,
           `clients changed a shared value only while they held the lock, but ${32 - value} of 32 changes were lost`,
