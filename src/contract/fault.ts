@@ -172,6 +172,7 @@ export type ContenderAction =
 export interface AffectedContender {
   readonly worker: number;
   readonly contender: number;
+  /** Name of the client. For example, "w0.3" is client 3 of worker 0. */
   readonly name: string;
   /** Name of the lock, without the key prefix of the run. */
   readonly key: string;

@@ -1,16 +1,11 @@
 /** Measures how long a free lock takes. For a user's own lock, this also runs the search for bugs. */
-import { isGuardStop, LockbenchError, type LockTest } from '../contract/index.js';
+import { isGuardStop, LockbenchError, type RunResult } from '../contract/index.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { reasonOf } from './cell.js';
 import type { FinishedTests } from './finished-tests.js';
 import { setUpOf, type RunOptions, type Resolve } from './set-up.js';
 
-interface FreeLock {
-  /** Label of the lock, used to look up its test result. */
-  readonly strategy: string;
-  readonly freeLockUs: number | null;
-  readonly lockTest?: LockTest;
-}
+type FreeLock = Pick<RunResult, 'strategy' | 'freeLockUs' | 'lockTest'>;
 
 interface Options {
   readonly strategies: readonly string[];

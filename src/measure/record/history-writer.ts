@@ -17,7 +17,7 @@ export interface WriterLimits {
 const defaultLimits: WriterLimits = { fileBytes: 2 ** 34, memoryBytes: 2 ** 30 };
 
 export interface WriterEnd {
-  readonly kept: Uint8Array[];
+  readonly kept: readonly Uint8Array[];
   /** Error message if some records could not be written to the file, otherwise null. */
   readonly problem: string | null;
   readonly droppedRows: number;

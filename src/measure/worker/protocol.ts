@@ -1,5 +1,6 @@
 import type { UnservedSpan } from '../record/unserved-spans.js';
 import type {
+  AffectedContender,
   Backlog,
   ContenderAction,
   ErrorData,
@@ -25,6 +26,7 @@ import type { Period } from '../../base/starvation.js';
 import type { LeaseReading } from '../../rules/own-lease.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
 import type { WorkerActivity } from './activity-watch.js';
+import type { WriterEnd } from '../record/history-writer.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
@@ -106,15 +108,8 @@ export type ToWorker<Task = WorkerTask> =
   | { readonly kind: 'step-wall-clock'; readonly id: number; readonly byMs: number }
   | { readonly kind: 'set-clock-rate'; readonly id: number; readonly rate: number };
 
-export interface FaultTarget {
-  readonly contender: number;
-  /** Name of the client. For example, "w0.3" is client 3 of worker 0. */
-  readonly name: string;
-  readonly key: string;
-  readonly token: string | null;
-  readonly validUntilMs: number | null;
-  readonly atMs: number;
-}
+/** What a worker reports about the client that a fault has hit. */
+export type FaultTarget = Omit<AffectedContender, 'worker' | 'letGo' | 'over'>;
 
 /** The end of a request for a key that only this worker uses. */
 export interface Probed {
@@ -158,7 +153,7 @@ export interface MissedRequest {
   readonly hasFailed: boolean;
 }
 
-export interface WorkerReport {
+export interface WorkerReport extends WriterEnd {
   readonly requests: readonly LoggedRequests[];
   /** Missing for an even load. See `KeyLog`. */
   readonly keys?: readonly KeyRequests[];
@@ -186,10 +181,6 @@ export interface WorkerReport {
   readonly eventLoopUtilisation: number;
   readonly eventLoopDelayUsP99: number | null;
   readonly eventLoopDelayMsMax: number | null;
-  readonly kept: readonly Uint8Array[];
-  /** Error message if the recorded data could not be written to a file, otherwise null. */
-  readonly problem: string | null;
-  readonly droppedRows: number;
   /** The longest time for which the worker was paused, for example by the operating system. */
   readonly standstillMs: number;
   /** The periods in which this worker got too little CPU time. Default: none */
