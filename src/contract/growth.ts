@@ -150,6 +150,6 @@ export interface Growth {
   readonly missing: Readonly<Partial<Record<GrowthName, string>>>;
 }
 
-export function isGrowth(name: GrowthName, small: number, large: number, times = growthKinds[name].times): boolean {
-  return isRise({ ...growthKinds[name], times }, small, large);
+export function isGrowth(name: GrowthName, small: number, large: number): boolean {
+  return isRise(growthKinds[name], small, large);
 }

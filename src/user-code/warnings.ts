@@ -55,7 +55,8 @@ const sentences: Readonly<Record<Blocked['action'], (targets: string) => string>
 };
 
 /** Returns one sentence for each kind of side effect that the guards have prevented so far. */
-export function blockedTexts(all: readonly Blocked[] = [...blocked.values()]): readonly string[] {
+export function blockedTexts(): readonly string[] {
+  const all = [...blocked.values()];
   return Object.entries(sentences).flatMap(([action, sentence]) => {
     const own = all.filter((one) => one.action === action).toSorted((a, b) => a.target.localeCompare(b.target, 'en'));
     if (own.length === 0) return [];

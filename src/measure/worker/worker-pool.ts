@@ -20,7 +20,6 @@ const remoteStopLimitMs = 120_000;
 const countersLimitMs = 250;
 
 interface RunningWorker {
-  readonly task: WorkerTask;
   readonly member: WorkerHandle;
   readonly ready: Promise<Readonly<Record<string, unknown>>>;
   /** Resolves with the report of the worker, or with a text that says why there is no report. */
@@ -188,7 +187,6 @@ export class WorkerPool {
       }
     };
     const running: RunningWorker = {
-      task,
       member: startedWorker.assignTask(task, { onMessage, onEnd: lose }),
       ready: ready.promise,
       done: done.promise,
