@@ -24,6 +24,9 @@ export interface PidRequest {
   cancel(): void;
 }
 
+/** Returned instead of a process ID if the port is used by a program that lockbench did not start. */
+export const foreignPid = -1;
+
 export interface ServerPlace {
   readonly folder: string;
   readonly port: number;

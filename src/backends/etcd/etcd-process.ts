@@ -10,11 +10,12 @@ import { delay, nowMs } from '../../base/clock.js';
 import { openEtcdAdmin } from './etcd-admin.js';
 import { LockbenchError } from '../../contract/index.js';
 import type { EtcdBinary } from './etcd-binary.js';
-import type { PidRequest, ServerPlace, ServerProgram } from '../../servers/server-process.js';
+import { foreignPid, type PidRequest, type ServerPlace, type ServerProgram } from '../../servers/server-process.js';
 import type { Role } from '../../servers/roles.js';
 import type { Peers } from '../../servers/backend-servers.js';
 import { freeAddress } from '../../servers/free-port.js';
 import { failureTimer } from './failure-timer.js';
+import { withLibraries } from '../../servers/program-binary.js';
 
 const host = '127.0.0.1';
 /** The default of etcd. */
@@ -94,7 +95,7 @@ class EtcdProgram {
       port: node.port,
       prepare: (place) => this.#prepare(place),
       args: (place) => this.#args(place),
-      env: () => (binary.libraryPath === null ? {} : { LD_LIBRARY_PATH: binary.libraryPath }),
+      env: () => withLibraries(binary.libraryPath),
       requestPid: (_, limitMs, pid) => this.#ask(limitMs, pid),
       startLimitMs: 20_000 + 4 * (node.role.timerMs ?? 0),
       portTaken: /address already in use/i,
@@ -194,9 +195,6 @@ class EtcdProgram {
     }
   }
 }
-
-/** Returned instead of a process ID if the port is used by a program that lockbench did not start. */
-const foreignPid = -1;
 
 function urlOf(port: number): string {
   return `http://${host}:${port}`;

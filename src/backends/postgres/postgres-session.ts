@@ -11,6 +11,7 @@ import type { Meter } from '../shared/client.js';
 import { applySettings, backendIdOf, closeConnection, openConnection, unreachable } from './postgres-connection.js';
 import { serverSettings, valueParsers } from './postgres-options.js';
 import { CancelSource } from '../../base/cancel.js';
+import { resetFailure } from '../shared/failures.js';
 
 export interface SqlCounters {
   readonly meter: Meter;
@@ -185,12 +186,7 @@ export class PgSession implements SqlSession {
     this.#lossReason = reason;
     if (this.#failCurrent !== null) {
       this.tally.failed('RESET');
-      this.#failCurrent({
-        code: 'RESET',
-        fate: 'maybe-executed',
-        message: `the connection was lost: ${reason}`,
-        sqlState: null,
-      });
+      this.#failCurrent({ ...resetFailure(reason), sqlState: null });
     }
     closeConnection(this.client);
     this.#loss.cancel();

@@ -9,7 +9,7 @@ import { sendAdminCommand, modeIn } from './zookeeper-four-letter-words.js';
 import type { Endpoint, Persistence } from '../../contract/index.js';
 import type { Peers } from '../../servers/backend-servers.js';
 import { failureTimer } from './failure-timer.js';
-import type { PidRequest, ServerPlace, ServerProgram } from '../../servers/server-process.js';
+import { foreignPid, type PidRequest, type ServerPlace, type ServerProgram } from '../../servers/server-process.js';
 import { giveToServerUser } from '../../servers/server-user.js';
 import type { ZookeeperJars } from './zookeeper-jars.js';
 import { freeAddress } from '../../servers/free-port.js';
@@ -20,8 +20,6 @@ const host = '127.0.0.1';
  * other servers of the cluster.
  */
 const majorityWaitMs = 2_000;
-/** Returned instead of a process ID if the port is used by a program that lockbench did not start. */
-const foreignPid = -1;
 
 export interface Membership {
   /** Number of this server in the cluster, starting at 1. */
