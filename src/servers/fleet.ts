@@ -101,13 +101,7 @@ export class Fleet {
    * NO_PERMISSION if a server does not allow the search.
    */
   async keysLeft(under = ''): Promise<readonly string[]> {
-    const found = await Promise.allSettled(
-      (await this.#currentMasters()).flatMap((member) =>
-        [this.keyPrefix]
-          .flat()
-          .map(async (prefix) => this.adminCommands.keysWith(prefix + under, await this.admin(member))),
-      ),
-    );
+    const found = await this.#forEachPrefix((prefix, admin) => this.adminCommands.keysWith(prefix + under, admin));
     const refusal = refusalIn(found);
     if (refusal !== null) throw refusal;
     return [...new Set(found.flatMap((one) => (one.status === 'fulfilled' ? one.value : [])))];
@@ -171,14 +165,16 @@ export class Fleet {
    * Deletes the keys that this benchmark run has written. Returns the error if a server forbids this, otherwise null.
    */
   async removeKeys(): Promise<Error | null> {
-    const results = await Promise.allSettled(
-      (await this.#currentMasters()).flatMap((member) =>
-        [this.keyPrefix]
-          .flat()
-          .map(async (prefix) => this.adminCommands.removeKeysWith(prefix, await this.admin(member))),
-      ),
+    return refusalIn(await this.#forEachPrefix((prefix, admin) => this.adminCommands.removeKeysWith(prefix, admin)));
+  }
+
+  /** Calls `use` for each key prefix of the run on each master. */
+  async #forEachPrefix<T>(use: (prefix: string, admin: Admin) => Promise<T>): Promise<PromiseSettledResult<T>[]> {
+    const prefixes = [this.keyPrefix].flat();
+    const masters = await this.#currentMasters();
+    return Promise.allSettled(
+      masters.flatMap((member) => prefixes.map(async (prefix) => use(prefix, await this.admin(member)))),
     );
-    return refusalIn(results);
   }
 
   onIncident(listener: (text: string) => void): () => void {
