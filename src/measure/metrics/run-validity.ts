@@ -1,9 +1,9 @@
 /** Finds reasons why the result of a run is invalid, for example because the measured load was lower than planned. */
 import { hasOutageExcerpt } from './symptoms.js';
-import type { CountName, Evidence, FailureCode, NodeFailure, RunResult } from '../../contract/index.js';
+import type { Evidence, FailureCode, NodeFailure, RunResult } from '../../contract/index.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { isInvalid, missedFaults } from '../../verify/checks/shared/run-checks.js';
-import { because } from '../../verify/checks/shared/verdict.js';
+import { because, counted } from '../../verify/checks/shared/verdict.js';
 import { backlogGrows, keyLimitOf, lostShare, overloadOf, standingQueueOf, type Overload } from './capacity.js';
 import { durationAdvice } from '../../rules/fault-times.js';
 import { subjectOf } from '../../rules/subject.js';
@@ -147,9 +147,7 @@ function missedRate(run: RunResult): Evidence[] {
         text: `the ${subjectOf(run).words.request}s arrived faster than they completed`,
       },
     ];
-  return [
-    { kind: 'count', what: 'arrivals-per-second', seen: run.load.achievedHz ?? 0, expected: dueHzOf(run), key: null },
-  ];
+  return [counted('arrivals-per-second', run.load.achievedHz ?? 0, dueHzOf(run))];
 }
 
 function undecidedFailover({ failover, faults }: RunResult): Evidence[] {
@@ -174,9 +172,6 @@ function missingLongJobs({ thresholds }: RunResult): Evidence[] {
 
 export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] {
   const { verdicts, faults, unreachable, grants, grantsInWindow, operations, repeats, freeKey } = run;
-  const count = (what: CountName, seen: number, expected: number): Evidence => {
-    return { kind: 'count', what, seen, expected, key: null };
-  };
   const empty = repeats.filter(({ throughputHz }) => throughputHz === 0).map(({ round }) => String(round));
   const wanted = (operations ?? 0) * repeats.length;
   // With a long backlog, all grants go to requests of the warm-up.
@@ -201,7 +196,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...(grants > 0 && freeKey === null && repeats.length > 1 && empty.length > 0
       ? [because('nothing-granted', empty)]
       : []),
-    ...(grantsInWindow >= wanted ? [] : [count('grants-in-all', grantsInWindow, wanted)]),
+    ...(grantsInWindow >= wanted ? [] : [counted('grants-in-all', grantsInWindow, wanted)]),
     ...(hasLostTooManyServers(run) ? [because('servers-gone', unreachable)] : []),
     ...refusedWrites(run),
     ...missedFaults(faults),

@@ -3,7 +3,7 @@
  * once.
  */
 import { rowFlags, type Check, type CountName } from '../../contract/index.js';
-import { evaluated, recordsMissing, undecided } from './shared/verdict.js';
+import { evaluated, recordsMissing, undecided, counted } from './shared/verdict.js';
 
 export default {
   name: 'accounting',
@@ -33,7 +33,7 @@ export default {
           ['releases-of-grants', c.grants, releases],
         ];
         const wrong = totals.flatMap(([what, expected, seen]) =>
-          expected === seen ? [] : [{ kind: 'count', what, seen, expected, key: null } as const],
+          expected === seen ? [] : [counted(what, seen, expected)],
         );
         return evaluated(this.name, true, wrong.length, c.attempts, wrong);
       },

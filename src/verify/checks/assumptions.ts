@@ -6,12 +6,12 @@
  */
 import { standstillLimitMs } from '../../base/standstill.js';
 import { rowFlags, type Check, type CountEvidence, type CountName, type Evidence } from '../../contract/index.js';
-import { because, evaluated, recordsMissing, undecided } from './shared/verdict.js';
+import { because, evaluated, recordsMissing, undecided, counted } from './shared/verdict.js';
 
 /** Returns evidence for the report if the lockbench process was stalled for too long. Otherwise returns null. */
 export function standstillEvidence(standstillMs: number): CountEvidence | null {
   if (standstillMs <= standstillLimitMs) return null;
-  return { kind: 'count', what: 'standstill-ms', seen: standstillMs, expected: standstillLimitMs, key: null };
+  return counted('standstill-ms', standstillMs, standstillLimitMs);
 }
 
 export default {
@@ -44,7 +44,7 @@ export default {
           ['records-read', seen, history.rows.count],
         ];
         const wrong: CountEvidence[] = counts.flatMap(([what, found, expected]) =>
-          found === expected ? [] : [{ kind: 'count', what, seen: found, expected, key: null }],
+          found === expected ? [] : [counted(what, found, expected)],
         );
         const others: Evidence[] = [
           ...(windowNs[1] > windowNs[0] ? [] : [because('empty-window')]),

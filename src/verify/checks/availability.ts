@@ -6,7 +6,7 @@ import type { Check, CheckContext, Evidence, History } from '../../contract/inde
 import { whyStallIsIgnored, lackedCpu, slowElection, stallEvidence, stallLimitMs } from './deadlock-freedom.js';
 import { GapFinder } from './shared/gaps.js';
 import { serversDown, type ServersDown as Outage } from './shared/servers-down.js';
-import { because, evaluated, undecided } from './shared/verdict.js';
+import { because, evaluated, undecided, counted } from './shared/verdict.js';
 
 export default {
   name: 'availability',
@@ -59,7 +59,7 @@ function othersSilent(
   const others = silentServers - new Set(all.flatMap(({ servers }) => servers)).size;
   const seen = outage.servers.length + others;
   if (others <= 0 || seen <= tolerated) return null;
-  return { kind: 'count', what: 'servers-silent', seen, expected: tolerated, key: null };
+  return counted('servers-silent', seen, tolerated);
 }
 
 function mergeAdjacent(all: readonly Outage[]): Outage[] {
@@ -80,12 +80,6 @@ function whyNotChecked(outages: readonly Outage[], { claims }: CheckContext, lim
   const longestNs = Math.max(...mergeAdjacent(outages).map(({ fromNs, toNs }) => toNs - fromNs));
   // An outage that was long enough can only have been skipped because too many servers were down.
   if (tooMany.length === outages.length || longestNs > limitMs * 1e6)
-    return {
-      kind: 'count',
-      what: 'servers-down',
-      seen: Math.min(...tooMany),
-      expected: claims.toleratesDown,
-      key: null,
-    };
-  return { kind: 'count', what: 'outage-ms', seen: longestNs / 1e6, expected: limitMs, key: null };
+    return counted('servers-down', Math.min(...tooMany), claims.toleratesDown);
+  return counted('outage-ms', longestNs / 1e6, limitMs);
 }

@@ -2,7 +2,7 @@
 import type { Check, CheckContext, Evidence, History, StallEvidence } from '../../contract/index.js';
 import { GapFinder, type Gap } from './shared/gaps.js';
 import { serversDown, type ServersDown } from './shared/servers-down.js';
-import { because, evaluated, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
+import { because, evaluated, recordsMissing, sinceOpeningMs, undecided, counted } from './shared/verdict.js';
 import { isFailover } from '../../rules/failover-runs.js';
 import { longestClearMs } from '../../base/starvation.js';
 
@@ -28,7 +28,7 @@ export default {
         if (watch.longest === null) {
           const runMs = (windowNs[1] - windowNs[0]) / 1e6;
           if (runMs > limitMs) return evaluated(name, claims.expires, 0, rows.count, []);
-          return undecidedBy({ kind: 'count', what: 'run-ms', seen: runMs, expected: limitMs, key: null });
+          return undecidedBy(counted('run-ms', runMs, limitMs));
         }
         if (rows.count === 0 && context.isTtlDoubtful === true) return undecidedBy(because('nothing-granted'));
         const silent = Math.max(
@@ -36,14 +36,7 @@ export default {
           history.unreachable.length,
           downDuring(watch.longest, history, context),
         );
-        if (silent > claims.toleratesDown)
-          return undecidedBy({
-            kind: 'count',
-            what: 'servers-silent',
-            seen: silent,
-            expected: claims.toleratesDown,
-            key: null,
-          });
+        if (silent > claims.toleratesDown) return undecidedBy(counted('servers-silent', silent, claims.toleratesDown));
         const excuse = whyStallIsIgnored(history) ?? slowElection(watch.longest, history, context);
         if (excuse !== null) return undecidedBy(excuse);
         const failed = evaluated(name, claims.expires, 1, rows.count, [stallEvidence(history, context, watch.longest)]);
@@ -92,7 +85,7 @@ export function slowElection(gap: Gap, history: History, context: CheckContext):
     electedNs = toNs;
   }
   if (gap.toNs - electedNs >= limitMs * 1e6) return null;
-  return { kind: 'count', what: 'leaderless-ms', seen: leaderlessNs / 1e6, expected: limitMs, key: null };
+  return counted('leaderless-ms', leaderlessNs / 1e6, limitMs);
 }
 
 /**
@@ -115,7 +108,7 @@ function leaseMs({ longestLeaseMs = 0 }: History, ttlMs: number): number {
 export function whyStallIsIgnored(history: History): Evidence | null {
   const { standstillMs } = history;
   if (standstillMs <= busyMachineMs) return recordsMissing(history);
-  return { kind: 'count', what: 'standstill-ms', seen: standstillMs, expected: busyMachineMs, key: null };
+  return counted('standstill-ms', standstillMs, busyMachineMs);
 }
 
 export function stallEvidence(

@@ -23,7 +23,7 @@ import {
   sameGrant,
   SectionFinder,
 } from './shared/resource-operations.js';
-import { because, evaluated, recordsMissing, sinceOpeningMs, undecided } from './shared/verdict.js';
+import { because, evaluated, recordsMissing, sinceOpeningMs, undecided, counted } from './shared/verdict.js';
 
 const maxEvidence = 3;
 
@@ -216,6 +216,6 @@ function findOldWrites(rows: ResourceRows): {
   }
   return {
     writes,
-    oldReads: seen === 0 ? [] : [{ kind: 'count', what: 'reads-with-old-token', seen, expected: 0, key: null }],
+    oldReads: seen === 0 ? [] : [counted('reads-with-old-token', seen, 0)],
   };
 }

@@ -1,5 +1,7 @@
 import {
   type CheckContext,
+  type CountEvidence,
+  type CountName,
   type Evidence,
   type GrantRows,
   type History,
@@ -43,6 +45,11 @@ export function undecided(check: string, claimed: boolean, reason: Evidence, see
 
 export function because(what: ReasonName, names: readonly string[] = []): ReasonEvidence {
   return { kind: 'reason', what, names };
+}
+
+/** Returns the evidence that a number differs from the expected one. It concerns the whole run, and not one key. */
+export function counted(what: CountName, seen: number, expected: number): CountEvidence {
+  return { kind: 'count', what, seen, expected, key: null };
 }
 
 /** Returns the reason `records-missing` if the records of a worker were lost. Otherwise returns null. */
