@@ -12,18 +12,14 @@ import {
   type ReplyHandler,
   type RawConnection,
   type RawConnectionEvents,
+  type Connector,
 } from './raw-connection.js';
 import { ioredisOptions } from './client-options.js';
 import { nonAscii } from './resp.js';
 import { errorText } from '../../../base/error-text.js';
 
-export function connectIoredis(
-  endpoint: NodeEndpoint,
-  connectTimeoutMs: number,
-  events: RawConnectionEvents,
-): RawConnection {
-  return new IoredisConnection(endpoint, connectTimeoutMs, events);
-}
+export const connectIoredis: Connector = (endpoint, connectTimeoutMs, events) =>
+  new IoredisConnection(endpoint, connectTimeoutMs, events);
 
 class IoredisConnection implements RawConnection {
   readonly #redis: Redis;

@@ -11,17 +11,13 @@ import {
   type ReplyHandler,
   type RawConnection,
   type RawConnectionEvents,
+  type Connector,
 } from './raw-connection.js';
 import { nodeRedisOptions, nodeRedisSocketOptions } from './client-options.js';
 import { errorText } from '../../../base/error-text.js';
 
-export function connectNodeRedis(
-  endpoint: NodeEndpoint,
-  connectTimeoutMs: number,
-  events: RawConnectionEvents,
-): RawConnection {
-  return new NodeRedisConnection(endpoint, connectTimeoutMs, events);
-}
+export const connectNodeRedis: Connector = (endpoint, connectTimeoutMs, events) =>
+  new NodeRedisConnection(endpoint, connectTimeoutMs, events);
 
 /**
  * This client never connects. New connections are copies of it, because `duplicate` is much faster than `createClient`,

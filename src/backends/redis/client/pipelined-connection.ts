@@ -9,17 +9,11 @@ import type { Command, Reply } from '../../../contract/index.js';
 import { serverNameOption, type NodeEndpoint } from '../../../servers/endpoint.js';
 import { pipelinedOptions } from './client-options.js';
 import { frameOf, ReplyReader } from './resp.js';
-import type { CloseCause, ReplyHandler, RawConnection, RawConnectionEvents } from './raw-connection.js';
+import type { CloseCause, ReplyHandler, RawConnection, RawConnectionEvents, Connector } from './raw-connection.js';
 import { errorText } from '../../../base/error-text.js';
 
-export function connectPipelined(
-  endpoint: NodeEndpoint,
-  _: number,
-  events: RawConnectionEvents,
-  isOnlyServer: boolean,
-): RawConnection {
-  return new PipelinedConnection(endpoint, events, isOnlyServer);
-}
+export const connectPipelined: Connector = (endpoint, _, events, isOnlyServer) =>
+  new PipelinedConnection(endpoint, events, isOnlyServer);
 
 /**
  * With a single idle server, the client flushes after this many commands, so that the server can start working early.
