@@ -99,12 +99,9 @@ function widenedTo(estimate: number, ofRounds: Comparison['ratio']): Comparison[
  * busy machine it depends mostly on how much CPU time lockbench gets.
  */
 function freeRates({ freeKey }: RunResult): readonly (readonly number[])[] {
-  const windows = freeKey?.windows ?? [];
-  const generations = [...new Set(windows.map(({ generation }) => generation))];
-  return generations.map((one) =>
-    windows
-      .filter(({ generation }) => generation === one)
-      .map(({ acquireP50Us }) => (acquireP50Us === null ? 0 : 1e6 / acquireP50Us)),
+  const byGeneration = Map.groupBy(freeKey?.windows ?? [], ({ generation }) => generation);
+  return [...byGeneration.values()].map((windows) =>
+    windows.map(({ acquireP50Us }) => (acquireP50Us === null ? 0 : 1e6 / acquireP50Us)),
   );
 }
 

@@ -1,6 +1,6 @@
 /** The table that shows application tests side by side, and the table of what their calls returned. */
 import { formatCount, formatNumber, formatPercent, formatSettingMs, noFigure } from '../../../base/units.js';
-import { countOf, inWords } from '../../../base/words.js';
+import { countOf, inWords, shortened } from '../../../base/words.js';
 import type { AppServer, LockFinding, RunResult, Trouble } from '../../../contract/index.js';
 import { assess } from '../../../measure/metrics/assessment.js';
 import { numberCell, type Cell, type Column, type Table } from '../../../reports/shared/page.js';
@@ -131,10 +131,7 @@ function resultTexts({ calls }: RunResult): readonly (readonly [share: string, t
   const frequent = calls?.results?.frequent.slice(0, mostShownResults) ?? [];
   return frequent
     .filter(({ ratio }, at) => at === 0 || ratio >= leastShownShare)
-    .map(({ text, ratio }) => [
-      formatPercent(ratio),
-      text.length > longestResult ? `${text.slice(0, longestResult)}…` : text,
-    ]);
+    .map(({ text, ratio }) => [formatPercent(ratio), shortened(text, longestResult)]);
 }
 
 /** Returns the sentence that replaces the table if all files have the same results. */
