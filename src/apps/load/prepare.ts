@@ -78,7 +78,7 @@ export async function prepareCalls(
   signal: AbortSignal,
   earlier?: CallsRun,
 ): Promise<CallsRun> {
-  const { label, file, calls, sql = null } = strategy;
+  const { label, file, calls, envValues, sql = null } = strategy;
   const { keys } = plan;
   const thresholds = thresholdsFor(plan, strategy);
   const ids = Array.from({ length: keys }, (_, at) => at + 1);
@@ -90,7 +90,7 @@ export async function prepareCalls(
   const stop = (): void => failure.abort();
   signal.addEventListener('abort', stop);
   const learn = (): Promise<{ locks: CallsRun['locks']; error?: Error }> =>
-    learnLocks({ file: file!, label, variables: calls!, sql, folder }, ids, failure.signal).then(
+    learnLocks({ file: file!, label, variables: calls!, env: envValues, sql, folder }, ids, failure.signal).then(
       (locks) => ({ locks }),
       (error: Error) => ({ locks: [], error }),
     );
