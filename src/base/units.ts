@@ -63,8 +63,15 @@ export function formatPercent(ratio: Figure, digits = 3): string {
   return withUnit(formatNumber(ratio === null ? null : ratio * 100, digits), ' %');
 }
 
+let grouping: Intl.NumberFormat | undefined;
+
+/** Adds thousands separators. Keeps its formatter, because `toLocaleString` creates a new one for each call. */
+function grouped(value: number): string {
+  return (grouping ??= new Intl.NumberFormat('en-US')).format(value);
+}
+
 export function formatCount(count: Figure): string {
-  return count === null || !Number.isFinite(count) ? noFigure : Math.round(count).toLocaleString('en-US');
+  return count === null || !Number.isFinite(count) ? noFigure : grouped(Math.round(count));
 }
 
 export function formatBytes(bytes: Figure): string {
@@ -120,7 +127,7 @@ function toDigits(value: number, digits: number): number {
 
 function significant(value: number, digits: number): string {
   const rounded = toDigits(value, digits);
-  if (Math.abs(rounded) >= 10 ** digits || Math.abs(rounded) >= 1000) return rounded.toLocaleString('en-US');
+  if (Math.abs(rounded) >= 10 ** digits || Math.abs(rounded) >= 1000) return grouped(rounded);
   return rounded.toPrecision(digits);
 }
 

@@ -10,11 +10,11 @@ export const hasUnderstatedWaits = ({ waitCheck }: RunResult): boolean => waitCh
 
 /** Returns the summary that a metric such as `wait.p99` belongs to, if the metric is only a lower bound. */
 function boundedSummaryOf(metric: string, { waitUs, latencyUs }: RunResult): LatencySummary | undefined {
-  const summaries = { wait: waitUs, response: latencyUs.response, service: latencyUs.service };
-  const found = Object.entries(summaries).find(([latency, { atLeast = [] }]) =>
-    atLeast.some((statistic) => metric === `${latency}.${statistic}`),
+  const ifBounded = (latency: string, summary: LatencySummary): LatencySummary | undefined =>
+    summary.atLeast?.some((statistic) => metric === `${latency}.${statistic}`) === true ? summary : undefined;
+  return (
+    ifBounded('wait', waitUs) ?? ifBounded('response', latencyUs.response) ?? ifBounded('service', latencyUs.service)
   );
-  return found?.[1];
 }
 
 /** Returns whether open requests make a latency or the share of failures a lower bound. */
