@@ -47,13 +47,13 @@ const read = (name: string) =>
     readonly $id: string;
   };
 
+const ajv = new Ajv2020({ strict: true, allowUnionTypes: true, schemas: ['summary', 'compare', 'against'].map(read) });
+
 it.each([
   ['summary', 'costs', costs],
   ['summary', 'growthFigure', figure],
   ['against', 'growthFigure', figure],
 ])('the schema of %s describes every field of %s', (schema, definition, sample) => {
-  const schemas = ['summary', 'compare', 'against'].map(read);
-  const ajv = new Ajv2020({ strict: true, allowUnionTypes: true, schemas });
   const $ref = `${read(schema).$id}#/$defs/${definition}`;
   expect(ajv.validate({ $ref }, sample) || ajv.errors).toBe(true);
 });

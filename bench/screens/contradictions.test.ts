@@ -57,7 +57,8 @@ it('the sentences of generated results match their figures', async () => {
     oneOf({}, noErrors),
     (locks, load, zones, thresholds) => {
       const generated = resultOf(...locks.map((lock) => ({ ...lock, ...load, ...zones, ...thresholds })));
-      expect(contradictionsOf(generated), screenOf(generated)).toEqual([]);
+      const screen = screenOf(generated);
+      expect(contradictionsOf(generated, screen), screen).toEqual([]);
     },
   );
   await fc.assert(property, { seed: 1, numRuns: 150 });
