@@ -3,12 +3,14 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { omit } from '../base/omit.js';
 import { listPlugins } from '../user-code/plugins.js';
 import { formatNumber, formatUs } from '../base/units.js';
+import { checkCommand } from '../cli/check.js';
+import { parseArguments } from '../cli/parse.js';
 import { pageOf } from '../cli/report.js';
-import { bench, makeTempFolder, removeTempFolders } from '../cli/testing.js';
+import { makeTempFolder, removeTempFolders } from '../cli/testing.js';
 import type { Plan, Result, RunResult, Verdict } from '../contract/index.js';
 import { openCatalogue } from '../plan/catalogue.js';
 import { restorePlan, storedOptions } from '../plan/stored-plan.js';
@@ -185,10 +187,26 @@ describe.each(foldersWith('plan.json'))('the plan of %s', (folder) => {
   });
 });
 
+/** Runs the command `check` in this process, and returns its standard output. */
+async function printedByCheck(folder: string): Promise<string> {
+  let out = '';
+  using _stdout = vi.spyOn(process.stdout, 'write').mockImplementation((text, done: unknown) => {
+    out += String(text);
+    (done as () => void)();
+    return true;
+  });
+  using _stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  // Otherwise, the report would go to the summary page of the GitHub job that runs the tests.
+  for (const name of ['GITHUB_ACTIONS', 'GITHUB_STEP_SUMMARY']) vi.stubEnv(name, '');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await checkCommand(await parseArguments(['check', join(released, folder), '--format', 'json'], ['check']));
+  return out;
+}
+
 describe.each(foldersWith('history'))('the records of %s', (folder) => {
   it('lead to the same verdicts', async () => {
-    const { out, err } = await bench(['check', join(released, folder), '--format', 'json']).ended;
-    expect(out, err).not.toBe('');
+    const out = await printedByCheck(folder);
+    expect(out).not.toBe('');
     const checked = JSON.parse(out) as Result;
     const { runs } = read(folder, 'summary.json') as Result;
     const found = (of: RunResult): unknown =>
