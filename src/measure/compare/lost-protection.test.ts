@@ -14,6 +14,8 @@ const keeps = (keptMs: number, more: Partial<Protection> = {}) => ({
   protection: { leaseMs: 1000, keptMs, isLost: keptMs < 300_000, isTold: null, ...more },
 });
 const told = (isTold: boolean | null) => keeps(300_000, { isTold });
+/** On the wall clock, the probe's job lasts only three leases. */
+const timed = (more: Partial<Protection> = {}) => ({ ...keeps(3000, { isLost: false, isTold: true, ...more }), ...on('real') });
 type Tested = Parameters<typeof lostProtection>[0];
 
 it.each<[string, Tested, Tested, string[]]>([
@@ -54,6 +56,10 @@ it.each<[string, Tested, Tested, string[]]>([
   ['a job that is told now', told(false), told(true), []],
   ['an old probe without a result', told(null), told(false), []],
   ['a new probe without a result', told(true), told(null), []],
+  ['a longer lease with as many renewals', keeps(2500), keeps(7500, { leaseMs: 3000 }), []],
+  ['a single renewal on the wall clock', timed(), timed({ keptMs: 1500, isLost: true }), ['no-renewal']],
+  ['a lost signal on the wall clock', timed(), timed({ isTold: false }), ['no-signal']],
+  ['no change on the wall clock', timed(), timed(), []],
   ['a session that tells no job, in place of a lease', told(true), { ...told(false), ...session }, []],
 ])('judges %s', (_, before, now, names) => {
   const bugs = lostProtection(before, now, [], []);
