@@ -77,6 +77,8 @@ it.each([
   ['git rev-parse HEAD && rm -r uploads', false],
   ['uname | xargs rm', false],
   ['uname\nrm old', false],
+  ['uname -a\nrm old', false],
+  ['uname -a\nuname -m', true],
   ['ldd $(rm old)', false],
   ['ldd `rm old`', false],
   ['tsc-clean', false],
