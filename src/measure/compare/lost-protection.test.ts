@@ -15,7 +15,10 @@ const keeps = (keptMs: number, more: Partial<Protection> = {}) => ({
 });
 const told = (isTold: boolean | null) => keeps(300_000, { isTold });
 /** On the wall clock, the probe's job lasts only three leases. */
-const timed = (more: Partial<Protection> = {}) => ({ ...keeps(3000, { isLost: false, isTold: true, ...more }), ...on('real') });
+const timed = (more: Partial<Protection> = {}) => ({
+  ...keeps(3000, { isLost: false, isTold: true, ...more }),
+  ...on('real'),
+});
 type Tested = Parameters<typeof lostProtection>[0];
 
 it.each<[string, Tested, Tested, string[]]>([

@@ -1,14 +1,21 @@
 /** The seeds of a replay: when they confirm a rise or an overlap, and when more of them run. */
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import { seededRandom } from '../../base/random.js';
-import type { Costs } from '../../contract/index.js';
+import type { Costs, LoadTrial } from '../../contract/index.js';
 import { withRunner } from '../../verify/virtual-time/simulate.js';
+import { VirtualRunner } from '../../verify/virtual-time/virtual-runner.js';
 import { lockFiles } from '../run/lock-files.testing.js';
-import { planOf } from '../run/testing.js';
 import { comparedVersions, type AgainstPlan } from './against.js';
 import { costChanges, costStateOf } from './cost-changes.js';
 import { overlapBugs } from './replay-overlaps.js';
-import { costsWithReplay, needsMoreSeeds } from './replay.js';
+import { needsMoreSeeds } from './replay.js';
+import { replayOf, replayPlanOf, versionOf } from './replayed-lock.testing.js';
+
+const files = lockFiles();
+afterAll(files.remove);
+const { signal } = new AbortController();
+// Only the second request for `a` arrives after a lease of 1 s has expired, and while its job runs.
+const plan = await replayPlanOf(files, ['1,a,3000', '100,b,20', '2000,a,20', '4000,a,20']);
 
 const none: Costs = { values: {}, whyMissing: null, commands: [], retry: null, waiterCommands: null, leaks: [] };
 const waits = (meansMs: number[], failed = meansMs.map(() => 0)): Costs => ({
@@ -99,45 +106,44 @@ describe('overlaps', () => {
   });
 });
 
+describe('the rounds of a replay', () => {
+  /** Replays versions whose mean waits are given in ms. Returns their costs, and the seeds that each has run. */
+  async function replayWith(before: number, now: number) {
+    const seeds = new Map<number, number[]>();
+    using _runners = vi.spyOn(VirtualRunner, 'open').mockImplementation(async ({ strategy }) => {
+      const meanMs = Number(strategy.envValues!['DELAY']);
+      const load = async ({ recorded }: LoadTrial) => {
+        seeds.getOrInsert(meanMs, []).push(recorded!.seed);
+        return { lateShare: 0, meanWaitUs: 1000 * meanMs, waitUs: { p99: 1000 * meanMs }, commandsPerJob: 2 };
+      };
+      return { load, close: async () => {} } as unknown as VirtualRunner;
+    });
+    const costs = await replayOf(plan, { DELAY: before }, { DELAY: now });
+    return { costs, seeds: [seeds.get(before), seeds.get(now)] };
+  }
+
+  it.each([
+    ['no rise', 10.1, 3, 'same'],
+    ['a rise of 40 %, which three seeds cannot confirm', 14, 8, 'worse'],
+    ['a fourfold rise', 40, 3, 'worse'],
+  ])('end with the first that decides %s', async (_, meanMs, length, verdict) => {
+    const { costs, seeds } = await replayWith(10, meanMs);
+    const all = Array.from({ length }, (__, at) => at + 1);
+    expect(seeds).toEqual([all, all]);
+    expect(costs.map(({ values }) => values['replay.wait.mean']?.length)).toEqual([length, length]);
+    expect(costChanges(costs[0], costs[1], []).find(({ name }) => name === 'replay.wait.mean')?.verdict).toBe(verdict);
+  });
+});
+
 describe('on the simulated clock', () => {
-  const files = lockFiles();
-  afterAll(files.remove);
-  const { signal } = new AbortController();
-  /** If LEASE is a number, it replaces the TTL. The lock waits DELAY ms before each acquire. */
-  const file = files.file(
-    'lock.mjs',
-    `import Redis from 'ioredis';
-    import { setTimeout as sleep } from 'node:timers/promises';
-    const redis = new Redis(process.env.REDIS_URL, { commandTimeout: 1000 }).on('error', () => {});
-    const { LEASE, EXTENDS, DELAY } = process.env;
-    const ifOwner = (call) => "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call(" + call + ")";
-    export async function acquire(key, ttlMs) {
-      const token = crypto.randomUUID();
-      await sleep(Number(DELAY));
-      return (await redis.set(key, token, 'PX', Number(LEASE) || ttlMs, 'NX')) && { key, token };
-    }
-    export const release = ({ key, token }) => redis.eval(ifOwner("'del', KEYS[1]"), 1, key, token);
-    export const extend = EXTENDS === 'no' ? undefined : ({ key, token }, ttlMs) =>
-      redis.eval(ifOwner("'pexpire', KEYS[1], ARGV[2]"), 1, key, token, Number(LEASE) || ttlMs);`,
-  );
-  const replayOf = async (rows: string[], before: object, now: object): Promise<Costs[]> => {
-    const load = files.file('requests.csv', ['time_ms,key,duration_ms', ...rows].join('\n'));
-    const plan = await planOf({ strategy: file, env: ['REDIS_URL'], load });
-    const usual = { LEASE: 'ttl', EXTENDS: 'no', DELAY: '0' };
-    const locks = [now, before].map((own) => ({
-      strategy: { ...plan.strategies[0], envValues: { ...usual, ...own } },
-    }));
-    return (await costsWithReplay(plan, locks, signal)).toReversed();
-  };
   const each = (overlaps: number, outlastsLease: boolean) => ({
     exclusion: overlapping([overlaps, overlaps, overlaps], outlastsLease).exclusion,
   });
 
   it('finds the overlap of a short lease, which is a new bug, and calls `extend`', { timeout: 120_000 }, async () => {
-    // Only the second request for `a` arrives after a lease of 1 s has expired, and while its job runs.
-    const rows = ['1,a,3000', '100,b,20', '2000,a,20', '4000,a,20'];
-    const [before, now] = await replayOf(rows, { LEASE: '1000', EXTENDS: 'yes' }, { LEASE: '1000' });
+    const [before, now] = await replayOf(plan, { LEASE: '1000', EXTENDS: 'yes' }, { LEASE: '1000' });
     expect([before, now]).toMatchObject([each(0, false), each(1, true)]);
+    expect(new Set(now.values['replay.wait.mean']).size).toBeGreaterThan(1);
     const [old, current] = [before, now].map((costs) => ({ costs, findings: [], untested: [], strategy: {} }));
     type Tested = Parameters<typeof comparedVersions>[1];
     const newBugs = async (accepted: string[]) => {
@@ -157,16 +163,18 @@ describe('on the simulated clock', () => {
     expect(await newBugs(['replay-overlap'])).toEqual([]);
   });
 
-  it('adds seeds until they confirm a rise, and sees a job that outlasts its lease', { timeout: 180_000 }, async () => {
-    // With the spread that is always assumed, three seeds cannot confirm a rise of 40 %, but eight can.
-    const [before, now] = await replayOf(['1,a,1100', '2000,a,20'], { LEASE: '1000', DELAY: '10' }, { DELAY: '14' });
-    expect([before, now].map(({ values }) => values['replay.wait.mean']?.length)).toEqual([8, 8]);
-    expect(new Set(now.values['replay.wait.mean']).size).toBeGreaterThan(4);
-    expect(costChanges(before, now, []).find(({ name }) => name === 'replay.wait.mean')?.verdict).toBe('worse');
-    expect([before, now].map(({ exclusion }) => exclusion?.[0])).toEqual([
-      { overlaps: 0, outlastsLease: true },
-      { overlaps: 0, outlastsLease: false },
-    ]);
+  it('sees a job that outlasts its lease, although no request arrives in time to overlap', async () => {
+    const strategy = versionOf(plan, { LEASE: '1000' });
+    const requests = { atMs: Float64Array.of(1, 2000), keys: Uint32Array.of(0, 0), jobsMs: Float64Array.of(1100, 20) };
+    const trial: LoadTrial = {
+      load: { clients: 2, rateHz: 0, keys: 1, latencyMs: [], holdMs: 0 },
+      jobs: 2,
+      ttlMs: plan.ttlMs,
+      retryMs: 0,
+      recorded: { requests, seed: 1, waitMs: plan.waitMs, retry: strategy.retry },
+    };
+    const figures = await withRunner({ strategy, signal }, (runner) => runner.load(trial));
+    expect(figures).toMatchObject({ exclusion: { overlaps: 0, outlastsLease: true } });
   });
 
   it('loads a lock that connects lazily again for each seed', { timeout: 120_000 }, async () => {
@@ -183,7 +191,7 @@ describe('on the simulated clock', () => {
       }
       export const release = (key) => redis.del(key);`,
     );
-    const [strategy] = (await planOf({ strategy: lazy, env: ['REDIS_URL'] })).strategies;
+    const strategy = { ...plan.strategies[0], name: 'lazy', label: 'lazy', file: lazy };
     const costs = await withRunner({ strategy, signal }, (runner) => runner.costs('uncontended'));
     expect(new Set(costs.values['cost.commands'])).toEqual(new Set([2]));
   });
