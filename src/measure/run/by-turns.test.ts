@@ -17,7 +17,9 @@ it('measures each lock once in each turn, and draws a new order for each turn', 
   };
   const { folder } = await runBenchmark(plan, { out: makeTempFolder(), control: false });
   const rounds = readRounds(folder!).map(({ round }) => round);
-  const labels = rounds.toSorted((a, b) => a.history.windowNs[0] - b.history.windowNs[0]).map(({ strategy }) => strategy);
+  const labels = rounds
+    .toSorted((a, b) => a.history.windowNs[0] - b.history.windowNs[0])
+    .map(({ strategy }) => strategy);
   const orders = labels.join('').match(/../g)!;
   expect(orders).toHaveLength(turns);
   // The seed of the plan is fixed, so the orders are too.

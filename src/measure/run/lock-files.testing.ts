@@ -19,11 +19,15 @@ export const flawless: LockTest = {
   usedServers: [0],
 };
 
+export const shortLoad = { workers: '1', contenders: '2', duration: '600ms', warmup: '0' };
+
 export interface LockFiles {
   /** Writes a file, and returns its path. */
   readonly file: (name: string, source: string) => string;
   /** Runs a short benchmark. `test` is a stub result that replaces the slow correctness test of the lock files. */
   readonly measure: (options: RawOptions, test?: LockTest, change?: (plan: Plan) => Plan) => Promise<Result>;
+  /** Like `measure`, for tests that share a catalogue or a plan, because planning a lock file starts processes. */
+  readonly measurePlan: (plan: Plan, test?: LockTest) => Promise<Result>;
   readonly remove: () => void;
 }
 
@@ -32,18 +36,19 @@ export function lockFiles(): LockFiles {
   const results = fileURLToPath(new URL('../../../../results/', import.meta.url));
   mkdirSync(results, { recursive: true });
   const out = mkdtempSync(join(results, 'lock-files-'));
+  const measurePlan: LockFiles['measurePlan'] = (plan, test = flawless) => {
+    const lockTests = new Map(plan.strategies.flatMap(({ label, env }) => (env === undefined ? [] : [[label, test]])));
+    return repeatIfMissed(() => runBenchmark(plan, { out, control: false, lockTests }), whyTooBusy);
+  };
   return {
     file(name, source) {
       writeFileSync(join(out, name), source);
       return join(out, name);
     },
     async measure(options, test = flawless, change = (plan) => plan) {
-      const plan = change(await planOf({ workers: '1', contenders: '2', duration: '600ms', ...options }));
-      const lockTests = new Map(
-        plan.strategies.flatMap(({ label, env }) => (env === undefined ? [] : [[label, test]])),
-      );
-      return repeatIfMissed(() => runBenchmark(plan, { out, control: false, lockTests }), whyTooBusy);
+      return measurePlan(change(await planOf({ ...shortLoad, ...options })), test);
     },
+    measurePlan,
     remove: () => rmSync(out, { recursive: true, force: true }),
   };
 }

@@ -1,7 +1,6 @@
 /** Follows the lease and the retries that a test has observed into the rounds, the checks and the scorecard. */
 import { afterAll, describe, expect, it } from 'vitest';
 import type { LockTest, OwnLease, Plan } from '../../contract/index.js';
-import { openCatalogue } from '../../plan/catalogue.js';
 import type { RawOptions } from '../../plan/options.js';
 import { resolvePlan } from '../../plan/resolve.js';
 import { restorePlan } from '../../plan/stored-plan.js';
@@ -10,7 +9,8 @@ import { roundPlanOf } from '../../rules/round-plan.js';
 import { eventTestsOf } from '../../scorecard/tests.js';
 import { simulate } from '../../verify/virtual-time/simulate.js';
 import { realEnv } from '../worker/worker-context.js';
-import { flawless, lockFiles } from './lock-files.testing.js';
+import { leasedLock, probed } from './leased-lock.testing.js';
+import { flawless, lockFiles, shortLoad } from './lock-files.testing.js';
 import { refuseOpenQuestions } from './open-questions.js';
 import { withTest } from './own-locks.js';
 import { recordedRounds } from './round-spec.js';
@@ -18,24 +18,7 @@ import { recordedRounds } from './round-spec.js';
 const files = lockFiles();
 afterAll(files.remove);
 
-/** The variable LEASE computes the lease from `ttlMs` and `key`. */
-const strategy = files.file(
-  'leased.mjs',
-  `import Redis from 'ioredis';
-  const leaseOf = new Function('ttlMs', 'key', 'return ' + process.env.LEASE);
-  export default ({ urls }) => {
-    const redis = new Redis(urls[0], { commandTimeout: 1000, db: 1 }).on('error', () => {});
-    return {
-      async acquire(key, ttlMs) {
-        const token = crypto.randomUUID();
-        return (await redis.set(key, token, 'PX', leaseOf(ttlMs, key), 'NX')) === 'OK' && { key, token };
-      },
-      release: ({ key, token }) =>
-        redis.eval("return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])", 1, key, token),
-    };
-  };`,
-);
-const catalogue = await openCatalogue({ strategy, env: 'LEASE=ttlMs' });
+const { strategy, catalogue, measure } = await leasedLock(files);
 const planOf = (options: RawOptions = {}): Plan => resolvePlan({ strategy, ...options }, catalogue, 1);
 const fixed = (ms: number): OwnLease[] => [1000, 2000].map((ttlMs) => ({ ttlMs, ms }));
 const unknown: OwnLease[] = [{ ttlMs: 1000, ms: 3400, isAtLeast: true }];
@@ -95,8 +78,7 @@ describe('the lease of an adapter', () => {
 
   it('is in the result, while the lock still gets the TTL', async () => {
     const test: LockTest = { ...flawless, leases: fixed(10_000) };
-    const options = { strategy, env: 'LEASE=ttlMs===2000&&10000', keys: '1', duration: '200ms', warmup: '0' };
-    const [run] = (await files.measure(options, test)).runs;
+    const run = await measure('ttlMs===2000&&10000', { keys: '1' }, test);
     expect([run.ttlMs, run.givenTtlMs, run.errorTable.kinds, run.grants > 0]).toEqual([10_000, 2000, [], true]);
   });
 
@@ -135,34 +117,15 @@ describe("the lease of the run's own grants", () => {
     expect([lock.leaseKey, tested(plan, fixed(3000)).leaseKey]).toEqual([['', ''], undefined]);
   });
 
-  const probed: LockTest = { ...flawless, showsLease: true, database: 1 };
-  const measure = async (lease: string, options: RawOptions, test = probed) => {
-    const given = { strategy, env: `LEASE=${lease}`, keys: '2', duration: '200ms', warmup: '0', ...options };
-    return (await files.measure(given, test)).runs[0];
-  };
-
   it('replaces the lease of the test cases, and covers each key', async () => {
     const run = await measure("key.endsWith('0')?12000:8000", {}, { ...probed, leases: fixed(3000) });
     expect(run).toMatchObject({ ttlMs: 8000, givenTtlMs: 2000, longestLeaseMs: 12_000 });
     expect(run.lockTest?.leases).toEqual([{ ttlMs: 2000, ms: 8000, longestMs: 12_000 }, fixed(3000)[0]]);
   });
 
-  it('varies if later grants get another one, also behind a slow network', { tags: ['long'] }, async () => {
-    const run = await measure('(globalThis.n=(globalThis.n??0)+1)>8?5000:3000', { keys: '1', latency: '10ms' });
-    expect([run.ttlMs, run.longestLeaseMs]).toEqual([3000, 5000]);
-  });
-
   it('leaves a lock that follows its TTL as it is', async () => {
     const run = await measure('ttlMs', {});
     expect([run.ttlMs, run.givenTtlMs, run.lockTest?.leases]).toEqual([2000, undefined, undefined]);
-  });
-
-  it('lets a crashed holder keep the longest lease', { tags: ['long'] }, async () => {
-    const options = { keys: '1', workers: '2', ttl: '500ms', fault: 'crash-holder', duration: '6s' };
-    // Only the first grant of each worker is short.
-    const run = await measure('(globalThis.hasRun?3500:(globalThis.hasRun=500))', options);
-    expect(run.verdicts.find(({ check }) => check === 'deadlock-freedom')).toMatchObject({ verdict: 'pass' });
-    expect([run.ttlMs, run.longestLeaseMs, run.orphans.count]).toEqual([500, 3500, 1]);
   });
 });
 
@@ -203,8 +166,8 @@ describe('a question', () => {
   });
 
   it('stops a benchmark before it measures', async () => {
-    await expect(files.measure({ strategy, env: 'LEASE=ttlMs', threshold: 'failed<1%' })).rejects.toThrow(
-      'makes a single attempt',
-    );
+    await expect(
+      files.measurePlan(planOf({ ...shortLoad, env: 'LEASE=ttlMs', threshold: 'failed<1%' })),
+    ).rejects.toThrow('makes a single attempt');
   });
 });
