@@ -3,12 +3,18 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import type { StrategyPlan } from '../../contract/index.js';
+import { runPage } from '../../reports/benchmark/page.js';
+import { result, run as runOf } from '../../reports/benchmark/testing.js';
 import { privateServers } from '../../servers/private.testing.js';
 import { countingServer } from '../../user-code/guard/guard.testing.js';
+import { withPermission } from '../../user-code/permission.js';
 import { warnIfUnguarded } from '../../verify/own-lock/first-look.js';
 import { createTables } from '../../verify/own-lock/tables.js';
 import { ClientProcess } from '../../verify/real-time/client-process.js';
+import { withConsent } from '../consent.js';
+import { parseArguments } from '../parse.js';
 import { bench, makeTempFolder, removeTempFolders } from '../testing.js';
+import { clearingLock, short } from './startup-writes.testing.js';
 
 const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
 const own = await privateServers('redis', topology);
@@ -26,31 +32,13 @@ function write(name: string, text: string): string {
   return join(room, name);
 }
 
-// The key exists only on the user's server, so the simulated clock shows nothing.
-const file = write(
-  'clears.mjs',
-  `import Redis from 'ioredis';
-  const redis = new Redis(process.env.REDIS_URL, { commandTimeout: 1000 }).on('error', () => {});
-  for (const key of (await redis.keys('lock:*')).sort()) await redis.del(key);
-  export async function acquire(key, ttlMs) {
-    const token = crypto.randomUUID();
-    return (await redis.set(key, token, 'PX', ttlMs, 'NX')) === 'OK' && { key, token };
-  }
-  export const release = ({ key, token }) =>
-    redis.eval("return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])", 1, key, token);`,
-);
+const file = write('clears.mjs', clearingLock);
 const onOwnRedis = ['--env', 'REDIS_URL', '--redis', `127.0.0.1:${endpoints[0].port}`];
-const short = ['--stories', '0', '--keys', '1', '--duration', '200ms', '--warmup', '0', '--workers', '1'];
 
-it('stops a benchmark whose startup code deletes a key, unless the option permits it', async () => {
+it('stops a benchmark whose startup code deletes a key', async () => {
   const refused = await bench([file, ...onOwnRedis, ...short], { room }).ended;
   expect([refused.code, await admin.call('GET', 'lock:payout')], refused.err).toEqual([2, '1']);
   expect(refused.err).toMatch(/clears\.mjs:3: `DEL lock:payout` [^]*import only the lock[^]*--allow-startup-writes/);
-  const permitted = ['--allow-startup-writes', '--format', 'markdown'];
-  const { out, err } = await bench([file, ...onOwnRedis, ...short, ...permitted], { room }).ended;
-  expect(await admin.call('GET', 'lock:payout'), err).toBeNull();
-  expect(out + err).not.toContain('only for your own code');
-  expect(out).toMatch(/--plan .* --allow-startup-writes/);
 });
 
 it('stops a comparison', { tags: ['long'] }, async () => {
@@ -59,14 +47,32 @@ it('stops a comparison', { tags: ['long'] }, async () => {
   expect([code, await admin.call('GET', 'lock:payout')], err).toEqual([2, '1']);
 });
 
-it("stops a client of the test cases on the wall clock, but not its write to the run's own key", async () => {
-  await admin.call('SET', 'lock:0badcafe:1', '1');
+/** Loads the lock in a client of the test cases on the wall clock. Resolves with the refusal if there is one. */
+function openClient(): Promise<unknown> {
   const { promise, resolve: onRefusal } = Promise.withResolvers();
   const strategy = { label: 'clears', file, env: ['REDIS_URL'], backend: 'redis', topology } as unknown as StrategyPlan;
   const setup = { strategy, endpoints, isExternal: true, namePrefix: '0badcafe:test', hasProxies: true, onRefusal };
   const client = new ClientProcess(setup, 'test1-start', 1);
-  const first = await Promise.race([promise, client.opened]).finally(() => client.kill());
+  return Promise.race([promise, client.opened]).finally(() => client.kill());
+}
+
+it("stops a client of the test cases on the wall clock, but not its write to the run's own key", async () => {
+  await admin.call('SET', 'lock:0badcafe:1', '1');
+  const first = await openClient();
   expect([first, await admin.call('KEYS', 'lock:*')]).toMatchObject([{ code: 'STARTUP_WRITE' }, ['lock:payout']]);
+});
+
+it('lets startup code delete a key if the option permits it, and repeats the option in the report', async () => {
+  const args = await parseArguments(['--allow-startup-writes'], ['run']);
+  // The outer call removes the permission from this process afterwards.
+  const { repeat } = await withPermission({}, () =>
+    withConsent(args, async () => {
+      await openClient();
+      return runPage(result([runOf('clears')], { folder: 'results/1' }));
+    }),
+  );
+  expect(await admin.call('GET', 'lock:payout')).toBeNull();
+  expect(repeat?.command).toMatch(/--plan .* --allow-startup-writes/);
 });
 
 it("checks the import before `setup`, but only on the user's own PostgreSQL, and not `setup` itself", async () => {
