@@ -1,7 +1,8 @@
 /** Follows the versions of a small lock from the simulated clock into their comparison. */
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, vi } from 'vitest';
 import type { Costs } from '../../contract/index.js';
-import { simulate, withRunner } from '../../verify/virtual-time/simulate.js';
+import { simulate } from '../../verify/virtual-time/simulate.js';
+import { VirtualRunner } from '../../verify/virtual-time/virtual-runner.js';
 import { lockFiles } from '../run/lock-files.testing.js';
 import { planOf } from '../run/testing.js';
 import { comparedVersions, type AgainstPlan } from './against.js';
@@ -33,6 +34,9 @@ const rows = Array.from({ length: 10 }, (_, at) => `${1000 * (at >> 1) + 10 * (a
 const load = files.file('requests.csv', ['time_ms,key,duration_ms', ...rows].join('\n'));
 const plan = await planOf({ strategy: file, env: ['REDIS_URL', 'ABORTS=no'], load });
 const [strategy] = plan.strategies;
+// Each count and each replay runs in a new process of this runner, so the tests cannot affect each other.
+const runner = await VirtualRunner.open({ strategy, signal });
+afterAll(() => runner.close());
 
 it('has a new bug if only the old version aborts its job', async () => {
   const [aborting, plain] = await Promise.all(
@@ -63,7 +67,7 @@ it('records whether the old version waits by itself', async () => {
 });
 
 it('counts the requests that give up after their first attempt', async () => {
-  const costs = await withRunner({ strategy, signal }, (runner) => runner.costs());
+  const costs = await runner.costs();
   // The one attempt takes one simulated round trip.
   expect(costs.givesUpAfterMs).toBeCloseTo(1, 0);
   expect(Math.min(...(costs.values['cost.gaveUp'] ?? [0]))).toBeGreaterThan(0.25);
@@ -73,6 +77,8 @@ it.each([
   ['no version waits by itself, so that lockbench retries', {}, [0, 0, 0]],
   ['the other version waits by itself, so that nobody retries', { waitsByItself: true }, [0.5, 0.5, 0.5]],
 ] as const)('replays the requests if %s', async (_, other, failed) => {
+  using _open = vi.spyOn(VirtualRunner, 'open').mockResolvedValue(runner);
+  using _close = vi.spyOn(runner, 'close').mockResolvedValue();
   const notReplayed = { strategy, costs: { values: {}, isAtRealServer: true } as Costs, ...other };
   const [costs] = await costsWithReplay(plan, [{ strategy }, notReplayed], signal);
   expect(costs.values['replay.failed']).toEqual(failed);
