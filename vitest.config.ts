@@ -61,14 +61,17 @@ const closingLine: Reporter = {
   },
 };
 
-/** Starts the longest files first: those with all test locks and apps, and then those that run the whole program. */
+/**
+ * Starts the longest files first: those with all test locks and apps, and then those that run the whole program or
+ * several simulations.
+ */
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number =>
       [
         /\/(test-|load-arithmetic)[^/]+$/,
         /\/(faults|api)\/|(conform|package)[^/]+$/,
-        /\/cli\/|\.virtual\./,
+        /\/(cli|compare|guard)\/|\.virtual\.|own-lease/,
         /./,
       ].findIndex((kind) => kind.test(moduleId));
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
