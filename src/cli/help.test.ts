@@ -47,10 +47,17 @@ it.each([
 
 it.each([
   ['--frobnicate', 'run'],
+  ['./our-lock.mjs --frobnicate', 'run'],
   ['simulate single --frobnicate', 'simulate'],
   ['compare --against', 'compare'],
 ])('the error for %s points to the help of %s', async (line, command) => {
   await expect(parseArguments(wordsOf(line), commands)).rejects.toMatchObject({
     hint: `To see all options: npx lockbench ${command} --help`,
   });
+});
+
+it('the help fits a narrow terminal', async () => {
+  const env = { ...process.env, NODE_OPTIONS: '--import=data:text/javascript,process.stdout.columns=80' };
+  const { out } = await bench(['simulate', '--help'], { env }).ended;
+  expect(out).toBe(helpText(80, 'simulate'));
 });

@@ -165,7 +165,7 @@ async function prepare(
   };
 }
 
-/** Writes the report of each run to which a table links. */
+/** Writes the report of each run to which a table links. Only the tuning of an adapter has such links. */
 async function saveLinkedReports(
   { blocks }: Page,
   results: readonly Result[],
@@ -179,7 +179,6 @@ async function saveLinkedReports(
     if (folder === null || !linked.includes(folder)) continue;
     const page = runPage(result, {
       histograms: () => readHistograms(folder),
-      appReport: await loadAppReport(result.runs),
     });
     await saveReports(folder, page, note);
   }

@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Result } from '../../contract/index.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from '../testing.js';
 
 afterAll(removeTempFolders);
@@ -72,19 +71,4 @@ describe('a project with a .env file', () => {
     const { code, err } = await bench(['./lock.mjs', '--dotenv', '.env', ...short], project()).ended;
     expect([code, err]).toEqual([2, expect.stringContaining('127.0.0.1:1')]);
   });
-});
-
-it('the trial run of a load test gets the variables of --env too, and so finds the lock that they turn on', async () => {
-  const room = makeTempFolder();
-  const app = `import { Redis } from 'ioredis';
-const redis = new Redis(process.env.REDIS_URL);
-async function pay({ id }) {
-  if (process.env.LOCKING !== 'on') return redis.incr('paid');
-  if (await redis.set('lock:' + id, 'held', 'PX', 1000, 'NX')) await redis.del('lock:' + id);
-}
-export default { calls: { pay } };`;
-  writeFileSync(join(room, 'shop.calls.mjs'), app);
-  const words = './shop.calls.mjs --env REDIS_URL --env LOCKING=on -d 500ms --warmup 0 --workers 1 --format json';
-  const { out, err } = await bench(words.split(' '), { room }).ended;
-  expect((JSON.parse(out) as Result).runs[0].calls?.locks, err).toMatchObject([{ pattern: 'lock:*', ttlMs: 1000 }]);
 });

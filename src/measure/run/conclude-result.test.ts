@@ -24,6 +24,7 @@ import type { BenchmarkContext } from './round-spec.js';
 import { withRound } from './lock-rounds.js';
 import openAppSteps from '../../apps/parts/run.js';
 import { silent } from '../../base/observer.js';
+import type { AppTest } from '../../contract/calls-load.js';
 
 const single = strategyOf('single');
 const harm = { one: 'update lost', many: 'updates lost', costOnly: false };
@@ -98,6 +99,19 @@ describe('the result of one lock', () => {
     expect(['lockTest', 'warmup', 'capacityHz', 'machines'].filter((name) => name in result)).toEqual([]);
     expect(result.freeLockUs).toBeNull();
     expect(resultOf(contextOf(), noRounds, single, null)).toEqual([]);
+  });
+
+  it('has the simulation of its own file, if two application tests have the same name', () => {
+    const app = { ...single, label: 'b/shop', name: 'shop' };
+    const clean = { findings: [], whyUntested: null, skipped: [] };
+    const racy = { ...clean, findings: [{ name: 'race', isMistake: true, text: 'an update is lost' }] } as const;
+    const appTests = new Map<string, AppTest>([
+      ['a/shop', clean],
+      ['b/shop', racy],
+    ]);
+    const apps = openAppSteps(usualPlan, silent, new AbortController().signal);
+    const [result] = resultOf(contextOf({}, { apps }), roundsOf([[app, {}]], { appTests }), app, null);
+    expect([result.appTest, result.verdicts[0]]).toMatchObject([racy, { verdict: 'fail', violations: 1 }]);
   });
 
   it('has its warm-up, its free keys, and the durability of its servers', () => {

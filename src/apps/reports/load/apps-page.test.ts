@@ -9,6 +9,9 @@ import { runPage } from '../../../reports/benchmark/page.js';
 import { severalRunsPage } from '../../../reports/benchmark/several.js';
 import { fault, result, type RunChanges } from '../../../reports/benchmark/testing.js';
 import { appReport } from './app-page.js';
+import { closingIn } from '../../../reports/shared/testing.js';
+import { sweepPage } from '../../../reports/sweep/page.js';
+import { sweepOf } from '../../../reports/sweep/testing.js';
 
 const clean: AppTest = { findings: [], whyUntested: null, skipped: [] };
 const race: LockFinding = { name: 'race', isMistake: true, calls: ['sell'], text: 'an update is lost' };
@@ -159,4 +162,16 @@ describe('the load test of one file', () => {
   });
 
   it('says that nothing checked the data', () => expect(screen).toContain('PASS (exit 0). Nothing checked the data'));
+});
+
+it('a sweep ranks the files at each of its values', () => {
+  const sweep = sweepOf({ keys: ['1', '50'] }, ({ keys }) => [
+    app('a', keys === '1' ? fast : slow),
+    app('b', keys === '1' ? slow : fast),
+  ]);
+  const runs = sweep.runs.map((one) => ({ ...one, result: one.result && compared(...one.result.runs) }));
+  expect(closingIn(sweepPage({ ...sweep, runs }, appReport))).toEqual([
+    expect.stringMatching(/^With --keys 1: .*\ba completed 10 times as many calls as b/),
+    expect.stringMatching(/^With --keys 50: .*\bb completed 10 times as many calls as a/),
+  ]);
 });
