@@ -16,7 +16,9 @@ const long = { tags: ['long'] };
 
 describe('a made-up secret is in no output or file', { timeout: 180_000 }, () => {
   it.for(['process', 'thread'])('of a benchmark with --isolate %s, whose workers share placeholders', async (kind) => {
-    const command = `${lock} ${load} --contenders 1 --think 0 -d 500ms --isolate ${kind} --verbose ${reports}`;
+    // With the default backoff, one client can sleep through the whole measurement, and no overlap shows both workers.
+    const contention = '--contenders 1 --think 0 --retry fixed:1ms';
+    const command = `${lock} ${load} ${contention} -d 500ms --isolate ${kind} --verbose ${reports}`;
     const { code, out, err } = await runWithoutLeak(roomWith(file), command);
     expect(code, err).toBe(5);
     const [first, second] = [0, 1].map((at) => new RegExp(`w${at}\\.0: SET <\\d>:KEY (<\\d>) PX 2000`).exec(out)?.[1]);
