@@ -110,6 +110,26 @@ it('a renewal that checks only its own clock fails', async () => {
   });
 });
 
+it('a lock that leaves keys after late replies also fails if the process stalls past its timeout', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'lockbench-stall-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const [file, test] = [join(folder, 'stalls.mjs'), 'late-answer-leaves-no-key'];
+  writeFileSync(
+    file,
+    `import broken from '${new URL('../../../test-data/mutants/no-release-after-failure.js', import.meta.url)}';
+    const stall = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 130);
+    export default { ...broken, name: 'stalls', async open(...args) {
+      const session = await broken.open(...args);
+      return { ...session, acquire: (key, request) => (setTimeout(stall, 5), session.acquire(key, request)) };
+    } };`,
+  );
+  const found = await findings(new Map([['stalls', [test]]]), () => file);
+  expect(found.get('stalls')?.get(test)).toMatchObject({
+    fails: true,
+    evidence: expect.stringContaining('still on the servers'),
+  });
+});
+
 const head = `const claims = { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 };
 const granted = (key, env, ttlMs) => ({ kind: 'granted', tries: 1, roundMs: 0,
   grant: { key, token: env.token(), validUntilMs: env.nowMs() + ttlMs, onLost: () => () => {} } });

@@ -22,6 +22,17 @@ async function releaseAll(client: Client, outcomes: readonly AcquireOutcome[]): 
   for (const outcome of outcomes) if (isGranted(outcome)) await client.release(outcome.grant);
 }
 
+const thawStepMs = 10;
+
+/**
+ * Thaws the servers after this process has run for `ms`. A single timer would count a stall of the process too, and
+ * could thaw them before a client has noticed its timeout. The replies would then not be late.
+ */
+async function thawAfter(world: CaseContext, ms: number): Promise<void> {
+  for (let waitedMs = 0; waitedMs < ms; waitedMs += thawStepMs) await delay(thawStepMs);
+  for (const server of world.masters) server.thaw();
+}
+
 async function openWithProxies(world: CaseContext, answerWaitMs: number) {
   const proxies = await world.proxies();
   return { proxies, client: await world.open({ through: proxies, answerWaitMs }) };
@@ -69,9 +80,7 @@ export default {
         const clients = [await world.open({ answerWaitMs: longTimeoutMs }), await world.open({ answerWaitMs: 60 })];
         for (const server of world.masters) await server.freeze();
         const tries = clients.map((client) => client.acquire(world.freshKey(), { ttlMs: longTtlMs }));
-        const first = delay(120).then(() => world.masters.forEach((server) => server.thaw()));
-        const outcomes = await Promise.all(tries);
-        await first;
+        const [outcomes] = await Promise.all([Promise.all(tries), thawAfter(world, 120)]);
         await releaseAll(clients[0], outcomes.slice(0, 1));
         await releaseAll(clients[1], outcomes.slice(1));
         await ensureNothingLeft(world, clients, 'the servers replied only after the client had given up');
