@@ -17,7 +17,8 @@ async function outputOf(command: string): Promise<string> {
 
 describe.runIf(runsPostgres)(`a made-up secret in SQL is in no output or file${skipped}`, { timeout: 180_000 }, () => {
   it('of a benchmark', async () => {
-    const out = await outputOf('LOCK --stories 0 --keys 1 --workers 2 --warmup 0 -d 500ms');
+    // Only an overlap during the measurement gets an excerpt, and a busy machine can need a second for the first one.
+    const out = await outputOf('LOCK --stories 0 --keys 1 --workers 2 --warmup 0 -d 3s');
     expect(out).toMatch(/select set_config\(<\d>, \$1, false\) with (<\d>) → \1/);
     expect(out).toContain('invalid input syntax for type integer: "?"');
   });
