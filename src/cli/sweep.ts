@@ -165,7 +165,7 @@ async function prepare(
   };
 }
 
-/** Writes the report of each run to which a table links. Only the tuning of an adapter has such links. */
+/** Writes the report of each run to which a table links. Such a run always tests an adapter, and never an app. */
 async function saveLinkedReports(
   { blocks }: Page,
   results: readonly Result[],

@@ -1,11 +1,10 @@
 /** Checks that each process which loads a user's lock guards the user's own server. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import type { StrategyPlan } from '../../contract/index.js';
 import { runPage } from '../../reports/benchmark/page.js';
 import { result, run as runOf } from '../../reports/benchmark/testing.js';
-import { privateServers } from '../../servers/private.testing.js';
 import { countingServer } from '../../user-code/guard/guard.testing.js';
 import { withPermission } from '../../user-code/permission.js';
 import { warnIfUnguarded } from '../../verify/own-lock/first-look.js';
@@ -13,27 +12,15 @@ import { createTables } from '../../verify/own-lock/tables.js';
 import { ClientProcess } from '../../verify/real-time/client-process.js';
 import { withConsent } from '../consent.js';
 import { parseArguments } from '../parse.js';
-import { bench, makeTempFolder, removeTempFolders } from '../testing.js';
-import { clearingLock, short } from './startup-writes.testing.js';
+import { bench } from '../testing.js';
+import { setUpOwnRedis, short, topology } from './startup-writes.testing.js';
 
-const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
-const own = await privateServers('redis', topology);
-const { endpoints, controls } = own.servers;
-const [admin] = controls;
-const room = makeTempFolder();
-afterAll(async () => {
-  await own.close();
-  removeTempFolders();
-});
-beforeEach(() => admin.call('SET', 'lock:payout', '1'));
+const { admin, endpoints, room, file, onOwnRedis } = await setUpOwnRedis();
 
 function write(name: string, text: string): string {
   writeFileSync(join(room, name), text);
   return join(room, name);
 }
-
-const file = write('clears.mjs', clearingLock);
-const onOwnRedis = ['--env', 'REDIS_URL', '--redis', `127.0.0.1:${endpoints[0].port}`];
 
 it('stops a benchmark whose startup code deletes a key', async () => {
   const refused = await bench([file, ...onOwnRedis, ...short], { room }).ended;

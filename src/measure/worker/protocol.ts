@@ -108,7 +108,7 @@ export type ToWorker<Task = WorkerTask> =
   | { readonly kind: 'step-wall-clock'; readonly id: number; readonly byMs: number }
   | { readonly kind: 'set-clock-rate'; readonly id: number; readonly rate: number };
 
-/** What a worker reports about the client that a fault has hit. */
+/** The client that a fault has hit, as reported by its worker. */
 export type FaultTarget = Omit<AffectedContender, 'worker' | 'letGo' | 'over'>;
 
 /** The end of a request for a key that only this worker uses. */

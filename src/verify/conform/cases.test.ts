@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { listCases, firstCase } from './types.js';
+import { delay } from '../../base/clock.js';
+import { listCases, firstCase, type CaseContext } from './types.js';
 import { checkAcquire, checkExtend, checkRelease } from './shape.js';
 import { shown } from './verify.js';
 
@@ -20,6 +21,26 @@ describe('conformance cases', () => {
       expect(source.length).toBeGreaterThan(5);
     },
   );
+});
+
+it('keeps the servers frozen until a client has timed out, also if the process stalls', async () => {
+  const events: string[] = [];
+  const open = async ({ answerWaitMs }: { answerWaitMs: number }) => ({
+    async acquire() {
+      if (answerWaitMs >= 1000) return { kind: 'unknown' };
+      await delay(1);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+      await delay(answerWaitMs);
+      events.push('timed out');
+      return { kind: 'unknown' };
+    },
+    quiesce: async () => {},
+    backlog: () => ({ pending: 0 }),
+  });
+  const masters = [{ freeze: async () => events.push('frozen'), thaw: () => events.push('thawed') }];
+  const world = { open, masters, freshKey: () => 'key', keysLeft: async () => [] } as unknown as CaseContext;
+  await cases.find(({ name }) => name === 'late-answer-leaves-no-key')?.run(world);
+  expect(events).toEqual(['frozen', 'timed out', 'thawed']);
 });
 
 describe('results of a lock design', () => {

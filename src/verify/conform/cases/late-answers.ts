@@ -25,8 +25,8 @@ async function releaseAll(client: Client, outcomes: readonly AcquireOutcome[]): 
 const thawStepMs = 10;
 
 /**
- * Thaws the servers after this process has run for `ms`. A single timer would count a stall of the process too, and
- * could thaw them before a client has noticed its timeout. The replies would then not be late.
+ * Thaws the servers after `ms`, counted in short steps so that a stall of this process uses up only one step. After a
+ * stall, a single timer could thaw the servers before a client has noticed its timeout, and no reply would be late.
  */
 async function thawAfter(world: CaseContext, ms: number): Promise<void> {
   for (let waitedMs = 0; waitedMs < ms; waitedMs += thawStepMs) await delay(thawStepMs);
