@@ -12,6 +12,14 @@ const cluster = { nodeNames: ['node 1', 'node 2', 'node 3'], claims: { ...contex
 const cut = faultOf('cut', ['node 1'], 1000, 12_000);
 const always = [{ fromNs: 0, toNs: Infinity }];
 
+it("counts the fault's server among the silent servers that make availability inconclusive", () => {
+  const waits = [{ key: 0, sinceNs: 1e9, untilNs: 12e9 }];
+  const history = historyOf([], { windowNs: [0, 12e9], waits, faults: [cut], silentServers: 3 });
+  expect(verdictOf(availability, history, cluster)?.evidence).toMatchObject([
+    { what: 'servers-silent', seen: 3, expected: 1 },
+  ]);
+});
+
 describe.each([availability, deadlockFreedom])('$name, if nobody gets the lock from second 1 to 12', (check) => {
   it.each<[string, Partial<History>, string]>([
     ['starved all the time', { starved: always }, 'no-cpu'],

@@ -43,6 +43,18 @@ it('keeps the servers frozen until a client has timed out, also if the process s
   expect(events).toEqual(['frozen', 'timed out', 'thawed']);
 });
 
+it('allows the TTL plus 1.5 s for the handoff after a holder hangs', async () => {
+  const client = {
+    hold: (_: string, { waitMs }: { waitMs?: number }) => delay(waitMs === undefined ? 0 : 2000),
+    release: async () => ({ kind: 'released' }),
+    answered: async () => {},
+  };
+  const hanging = { enqueue: async () => {}, freeze: () => {} };
+  const world = { open: async () => client, process: async () => hanging, freshKey: () => 'key', ttl: () => 10 };
+  const handoff = cases.find(({ name }) => name === 'grants-to-next-if-holder-hangs');
+  await expect(handoff?.run(world as unknown as CaseContext)).rejects.toThrow('after the release (limit: 1510 ms)');
+});
+
 describe('results of a lock design', () => {
   const grant = { key: 'k', token: 't', validUntilMs: 1, onLost: () => () => {} };
   it.each([
