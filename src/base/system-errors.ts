@@ -9,12 +9,12 @@ import { LockbenchError, errorCodes, errorData, exitCodes, fromErrorData } from 
  */
 const shortages: readonly { readonly sign: RegExp; readonly what: string; readonly hint: string }[] = [
   {
-    sign: /\bEMFILE\b|too many open files$/im,
+    sign: /\bEMFILE\b|too many open files(?! in system)/i,
     what: 'lockbench reached the per-process limit on open files and connections',
     hint: 'Raise the limit, for example with ulimit -n 65536, or use fewer --nodes, --workers or --contenders.',
   },
   {
-    sign: /\bENFILE\b/,
+    sign: /\bENFILE\b|too many open files in system/i,
     what: 'this machine has reached its limit of open files',
     hint: 'Close other programs, or raise the limit fs.file-max with sysctl.',
   },
