@@ -2,7 +2,7 @@
  * Starts temporary servers, such as Redis, to test one lock on them. Deletes all data on these servers after each test
  * case.
  */
-import { nowMs } from '../../base/clock.js';
+import { every, nowMs } from '../../base/clock.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Reply, RestartData, StrategyPlan } from '../../contract/index.js';
 import { ServerHosts, type ServerSettings, type ServerControl } from '../../backends/open-servers.js';
@@ -28,6 +28,11 @@ export interface CaseServers {
   readonly isRedis: boolean;
   keysLeft(): Promise<readonly string[]>;
   removeKeys(): Promise<void>;
+  /**
+   * Starts to ping the Redis servers. The returned function stops that, and returns the longest time in ms for which
+   * a server did not reply although no test case had stopped it.
+   */
+  watchReplies(): () => number;
   reset(): Promise<void>;
   close(): Promise<void>;
 }
@@ -59,6 +64,7 @@ export async function startCaseServers(
       isRedis,
       keysLeft,
       removeKeys,
+      watchReplies: () => watchReplies(isRedis ? servers : []),
       async reset() {
         await Promise.all(servers.map((server) => server.revive()));
         if (!isRedis) await removeKeys();
@@ -71,6 +77,18 @@ export async function startCaseServers(
     await hosts.close();
     throw error;
   }
+}
+
+const pingMs = 10;
+
+export function watchReplies(servers: readonly Server[]): () => number {
+  let longestMs = 0;
+  const look = (): number => (longestMs = Math.max(longestMs, ...servers.map((server) => server.ping())));
+  const stop = every(pingMs, look);
+  return () => {
+    stop();
+    return look();
+  };
 }
 
 /** Maximum time in ms to wait until all replicas are connected to the primary again. */
@@ -88,10 +106,13 @@ async function disableFailover(sentinel: ServerControl, masterName: string): Pro
   await sentinel.call('SENTINEL', 'SET', masterName, 'down-after-milliseconds', neverMs);
 }
 
-class Server implements CaseServer {
+export class Server implements CaseServer {
   readonly name: string;
   readonly kind: Role['kind'];
   #isRunning = true;
+  #isFrozen = false;
+  /** The time since which the server owes the reply to a ping. Null if it owes none. */
+  #pingedMs: number | null = null;
   #restartData: RestartData = 'empty';
 
   constructor(
@@ -108,11 +129,23 @@ class Server implements CaseServer {
     return this.control.call(name, ...args);
   }
 
+  /** Sends a ping, unless the last one has no reply yet. Returns for how many ms that reply is due. */
+  ping(): number {
+    if (this.#isFrozen || !this.#isRunning) return 0;
+    if (this.#pingedMs !== null) return nowMs() - this.#pingedMs;
+    this.#pingedMs = nowMs();
+    void this.control.isAlive().then(() => (this.#pingedMs = null));
+    return 0;
+  }
+
   freeze(): Promise<void> {
+    this.#isFrozen = true;
+    this.#pingedMs = null;
     return this.control.freeze();
   }
 
   thaw(): void {
+    this.#isFrozen = false;
     void this.control.thaw();
   }
 

@@ -130,6 +130,29 @@ it('a lock that leaves keys after late replies also fails if the process stalls 
   });
 });
 
+it('a correct lock passes if its servers stall once, so that a release times out', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'lockbench-stall-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const file = join(folder, 'pauses.mjs');
+  writeFileSync(
+    file,
+    `import redlock from '${new URL('../../../strategies/redlock.js', import.meta.url)}';
+    import { call } from '${new URL('../../../strategies/shared/send.js', import.meta.url)}';
+    let releases = 0;
+    export default { ...redlock, name: 'pauses', async open(nodes, ...more) {
+      const session = await redlock.open(nodes, ...more);
+      const release = session.release.bind(session);
+      const pause = (node) => call(node.shared, { name: 'CLIENT', args: ['PAUSE', 300] }, 1000);
+      return Object.assign(session, { async release(grant) {
+        if ((releases += 1) === 1) await Promise.all(nodes.map(pause));
+        return release(grant);
+      } });
+    } };`,
+  );
+  const found = await findings(new Map([['pauses', [firstCase]]]), () => file);
+  expect(found.get('pauses')?.get(firstCase)).toMatchObject({ verdict: 'pass' });
+});
+
 const head = `const claims = { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 };
 const granted = (key, env, ttlMs) => ({ kind: 'granted', tries: 1, roundMs: 0,
   grant: { key, token: env.token(), validUntilMs: env.nowMs() + ttlMs, onLost: () => () => {} } });

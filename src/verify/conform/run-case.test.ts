@@ -15,6 +15,7 @@ const surroundings: Surroundings = {
   reset: () => Promise.resolve(),
   world: () => worldOf(true),
   isStarved: () => false,
+  watchReplies: () => () => 0,
   strayErrors: () => [],
 };
 
@@ -36,6 +37,19 @@ it.each([
   ['undecided', new Undecided('too slow')],
 ])('a case that ends with "%s" after a stall runs again, but only twice', async (verdict, error) => {
   expect([await verdictAfter(2, error), await verdictAfter(3, error)]).toEqual(['pass', verdict]);
+});
+
+it.each([
+  [[30], 'pass'],
+  [[30, 30], 'pass'],
+  [[30, 30, 30], 'fail'],
+])('a case that fails only while a server is late by %j ms ends with "%s"', async (lateMs, verdict) => {
+  const run = (): Promise<void> => (lateMs.length > 0 ? Promise.reject(new Violation('timeout')) : Promise.resolve());
+  const result = await runCase(
+    { name: 'a', behaviour: '', source: '', claims: [], run },
+    { ...surroundings, watchReplies: () => () => lateMs.shift() ?? 0 },
+  );
+  expect(result.verdict).toBe(verdict);
 });
 
 it.each([

@@ -12,8 +12,8 @@ import { NotApplicable, Undecided, Violation } from './verify.js';
 import type { CaseWorld } from './world.js';
 
 /**
- * A test case that failed or has no result runs again if the event loop was blocked for at least this many ms, because
- * a slow machine may be the cause.
+ * A test case that failed or has no result runs again if the event loop or a healthy server stalled for at least this
+ * many ms, because a slow machine may be the cause.
  */
 const stallMs = 30;
 const stallPollMs = 5;
@@ -39,6 +39,8 @@ export interface Surroundings {
   reset(): Promise<void>;
   /** Returns whether the machine gives this process too little CPU time. */
   isStarved(): boolean;
+  /** See `CaseServers.watchReplies`. */
+  watchReplies(): () => number;
   world(): CaseWorld;
   /** Returns the lock's uncaught errors since the previous call, such as errors in timers. */
   strayErrors(): readonly string[];
@@ -107,6 +109,7 @@ async function attemptCase(
   const world = environment.world();
   environment.strayErrors();
   const standstill = new StandstillWatch(stallPollMs);
+  const stopWatchingReplies = environment.watchReplies();
   let stalledMs: number;
   let found: AttemptResult = { verdict: 'pass', fails: false, evidence: '' };
   try {
@@ -116,7 +119,7 @@ async function attemptCase(
     if (error instanceof InvalidStrategy) throw error;
     found = resultOf(error);
   } finally {
-    stalledMs = standstill.look();
+    stalledMs = Math.max(standstill.look(), stopWatchingReplies());
     await world.close();
   }
   await delay(strayMs);

@@ -87,6 +87,7 @@ function surroundings(lockUnderTest: LockUnderTest, strategy: LockStrategy, lab:
     world: () => createWorld(lockUnderTest, strategy, lab, layout),
     reset: () => lab.reset(),
     isStarved: isStarvedNow,
+    watchReplies: () => lab.watchReplies(),
     strayErrors: () => strayErrors.splice(0),
   };
 }
