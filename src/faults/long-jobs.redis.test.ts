@@ -34,3 +34,12 @@ it.concurrent(
   },
   60_000,
 );
+
+it.concurrent(
+  'a lock with a queue has an outage while its server is frozen, although every request waits for seconds',
+  async () => {
+    const { code, out } = await run('--strategy single-fair --wait 20s --fault freeze@2s+3s');
+    expect([code, out]).toEqual([0, expect.stringContaining('single-fair had an outage of')]);
+  },
+  60_000,
+);

@@ -9,7 +9,10 @@ export interface Subject {
   readonly hasOwnCheck: boolean;
   /** True if the servers hold its data. Extra load would change that data, and keys that stay are no finding. */
   readonly keepsData: boolean;
-  /** The quantile of the service time that counts as a normal reply. A call includes its job, so it uses the median. */
+  /**
+   * The quantile of the successful requests that counts as a normal reply. A lock uses the fastest, because all others
+   * may have waited in a queue. A call includes its job, so it uses the median.
+   */
   readonly quickQuantile: number;
   readonly words: {
     /** What the throughput counts. */
@@ -31,7 +34,7 @@ export const lockSubject: Subject = {
   recordsHolders: true,
   hasOwnCheck: false,
   keepsData: false,
-  quickQuantile: 0.001,
+  quickQuantile: 0,
   words: {
     operation: 'acquire',
     request: 'request',

@@ -5,13 +5,11 @@ import {
   failed,
   fault,
   freeKey,
-  passed,
   point,
   quorum,
   round,
   run,
   sentinel,
-  undecided,
   type RunChanges,
 } from '../../reports/benchmark/testing.js';
 import {
@@ -166,22 +164,19 @@ describe('the reasons why a run is not valid', () => {
     expect(invalidity(run('a', { ...nothing, durationMs: 9, refused }))).toEqual([reason]);
   });
 
-  const open = undecided('deadlock-freedom', 'the lease had not ended');
-  const endedEarly = { ...open, evidence: [...open.evidence, count('run-ms', 900, 2000) as never] };
-  const blocked = { grants: 0, faults: [fault()], verdicts: [passed('accounting'), endedEarly] };
+  const blocked = { grants: 0, faults: [fault()] };
 
-  it.each<[string, RunChanges, object]>([
-    ['has ended before the lock had to be free', {}, tooShort],
+  it.each<[string, RunChanges, ...object[]]>([
+    ['served only requests of the warm-up before its fault', {}],
     ['had no fault', { faults: [] }, tooShort],
     ['had no grant at all', nothing, nothingGranted],
-    ['was long enough', { verdicts: [{ ...open, evidence: [because('late-holder')] }] }, nothingGranted],
     [
       'had grants in another round',
       { grants: 1, repeats: [round(1, 5), round(2, 0)] },
       because('nothing-granted', ['2']),
     ],
-  ])('for a blocked run that %s', (_, changes, reason) => {
-    expect(invalidity(run('a', { ...blocked, ...changes }))).toEqual([reason]);
+  ])('for a blocked run that %s', (_, changes, ...reasons) => {
+    expect(invalidity(run('a', { ...blocked, ...changes }))).toEqual(reasons);
   });
 });
 

@@ -174,8 +174,8 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
   const { verdicts, faults, unreachable, grants, grantsInWindow, operations, repeats, freeKey } = run;
   const empty = repeats.filter(({ throughputHz }) => throughputHz === 0).map(({ round }) => String(round));
   const wanted = (operations ?? 0) * repeats.length;
-  // With a long backlog, all grants go to requests of the warm-up.
-  const servedOnlyBacklog = grantsInWindow > 0 && !startedOnTime(run);
+  // With a long backlog, or before a fault that blocks the lock, all grants can go to requests of the warm-up.
+  const servedOnlyBacklog = grantsInWindow > 0 && (faults.length > 0 || !startedOnTime(run));
   const reasons = [
     ...verdicts
       .filter(isInvalid)
@@ -213,22 +213,13 @@ function whyNothingMeasured(run: RunResult): 'too-short' | 'blocked' | null {
   const { grants, grantsInWindow, faults } = run;
   if (faults.length === 0 && hasOutageExcerpt(run)) return grantsInWindow > 0 ? 'blocked' : null;
   // Requests of the warm-up can take all acquires of a short measurement.
-  const servedOnlyWarmup = grants === 0 && grantsInWindow > 0 && faults.length === 0;
-  return wasTooShort(run) || endedWhileBlocked(run) || servedOnlyWarmup ? 'too-short' : null;
+  const servedOnlyWarmup = grants === 0 && grantsInWindow > 0;
+  return wasTooShort(run) || servedOnlyWarmup ? 'too-short' : null;
 }
 
 /** If a measurement is shorter than this time in ms, it is normal that no client gets a contended lock. */
 const minMeasuredMs = 1000;
 const minHoldsPerMeasurement = 3;
-
-/**
- * Returns true if a fault blocked the lock before any wait was measured, and the run ended before the lock had to be
- * free again.
- */
-function endedWhileBlocked({ grants, grantsInWindow, faults, verdicts }: RunResult): boolean {
-  const isOpen = verdicts.some(({ evidence }) => evidence.some((one) => 'what' in one && one.what === 'run-ms'));
-  return grants === 0 && grantsInWindow > 0 && faults.length > 0 && isOpen;
-}
 
 /** Returns whether no client ever acquired the lock, and a server replied with errors. */
 export function wasOnlyRejected({ grants, grantsInWindow, freeKey, nodeFailures }: RunResult): boolean {

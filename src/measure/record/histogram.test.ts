@@ -77,6 +77,6 @@ describe('histogram', () => {
 it('the values from 1 to 1,000 have the percentiles of their ranks, if ten values are above', () => {
   const counts = emptyHistogram();
   for (let ns = 1; ns <= 1000; ns += 1) recordNs(counts, ns);
-  expect([0.5, 0.9, 0.99].map((ratio) => quantileNs(counts, ratio))).toEqual([500, 900, 990]);
+  expect([0, 0.5, 0.9, 0.99].map((ratio) => quantileNs(counts, ratio))).toEqual([1, 500, 900, 990]);
   expect(summariseLatency(counts)).toMatchObject({ p50: 0.5, p90: 0.9, p99: 0.99, p999: null, max: 1 });
 });

@@ -99,7 +99,7 @@ export function quantileNs(counts: Float64Array, ratio: number): number | null {
   let seen = 0;
   for (let i = 0; i < bucketCount; i += 1) {
     seen += counts[i];
-    if (seen >= ratio * total) return lowestInBucket(i);
+    if (seen > 0 && seen >= ratio * total) return lowestInBucket(i);
   }
   return null;
 }

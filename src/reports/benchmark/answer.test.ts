@@ -3,18 +3,7 @@ import type { Evidence } from '../../contract/index.js';
 import table from '../table.js';
 import { printed } from '../shared/testing.js';
 import { runPage } from './page.js';
-import {
-  uncounted,
-  answerOf,
-  failed,
-  fault,
-  latency,
-  nothingMeasured,
-  result,
-  round,
-  run,
-  undecided,
-} from './testing.js';
+import { uncounted, answerOf, failed, fault, latency, nothingMeasured, result, round, run } from './testing.js';
 
 const answer = (...given: Parameters<typeof run>): string => answerOf(result([run(...given)])).join('\n');
 
@@ -50,12 +39,13 @@ describe('the first lines of a report', () => {
     expect(answer('single', { freeKey: { ...freeKey, throughputHz: 900 } })).not.toContain('too short');
   });
 
-  it('say that a run was too short, if a fault blocked the lock from its first holder to the end', () => {
-    const blocked = { grants: 0, grantsInWindow: 1, faults: [fault()] };
-    const evidence = [{ kind: 'count', what: 'run-ms', seen: 3000, expected: 7500, key: null }] as const;
-    const isOpen = { ...undecided('deadlock-freedom', ''), evidence };
-    expect(answer('single', { ...blocked, verdicts: [isOpen] })).toContain('the measurement was too short');
-    expect(answer('single', { ...blocked, verdicts: [failed('deadlock-freedom', 1)] })).not.toContain('too short');
+  it('name the outage if a fault blocked the lock, whether its last holder began to wait in the warm-up or later', () => {
+    const outages = [{ round: 1, fromMs: 2000, untilMs: 10_000, hasEnded: false }];
+    for (const grants of [0, 1]) {
+      const text = answer('single', { grants, grantsInWindow: 1, faults: [fault()], outages });
+      expect(text).toMatch(/^single did not recover/);
+      expect(text).not.toContain('inconclusive');
+    }
   });
 
   it('say that lockbench was stopped while it measured free locks', () => {

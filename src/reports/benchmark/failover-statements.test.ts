@@ -94,7 +94,7 @@ it.each<[string, RunInFailover[], ...unknown[]]>([
   ],
   [
     'a run that is not valid',
-    [switched({}, { ...quorum, grants: 0 })],
+    [switched({}, { ...quorum, grants: 0, grantsInWindow: 0 })],
     containing('no client acquired the lock'),
     containing('The waits include failed requests'),
   ],

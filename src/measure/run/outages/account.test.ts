@@ -32,6 +32,7 @@ function histogramOf(...parts: (readonly [count: number, ms: number])[]): Float6
 /** Six clients in a closed loop send 100 requests in the first second. Then the server is down for 2 s. */
 const defaults = {
   steps: [wait(1000, 3000)],
+  warmupWaitsMs: [1],
   faults: [{ record: kill, preparationStartMs: 1000 }],
   faultOptions: [{}],
   failures: [] as FailedSpan[],
@@ -45,7 +46,8 @@ const defaults = {
 
 function account(changes: Partial<typeof defaults> = {}) {
   const given = { ...defaults, ...changes };
-  const history = historyOf(given.steps, { faults: given.faults.map(({ record }) => record) });
+  const warmup = given.warmupWaitsMs.map((ms) => wait(-1 - ms, -1));
+  const history = historyOf([...warmup, ...given.steps], { faults: given.faults.map(({ record }) => record) });
   const gaps = new GrantGaps(history.windowNs);
   for (const block of history.rows.blocks()) gaps.rows(block);
 
@@ -68,14 +70,23 @@ describe('the outages of a round', () => {
     const steps = [wait(1000, 3000), wait(9000, 9000)];
     const round = account({ steps, failures: [{ key: 0, fromMs: 5000, untilMs: 8000 }] });
     expect(round.outages).toEqual([outage(1000, 3000), outage(5000, 8000)]);
-    expect(round).toMatchObject({ round: 2, grantsInWindow: 100, history: { counters: { grants: 2 } } });
+    expect(round).toMatchObject({ round: 2, grantsInWindow: 100, history: { counters: { grants: 3 } } });
     expect(round).not.toHaveProperty('course');
   });
 
   it('do not depend on how long every request waited behind long jobs', () => {
-    const service = histogramOf([5, 3000]);
-    expect(account({ service }).outages).toEqual([]);
-    expect(account({ service, acquire: histogramOf([5, 1]) }).outages).toEqual([outage(1000, 3000)]);
+    const steps = [wait(1000, 3000)];
+    expect(account({ steps, warmupWaitsMs: [] }).outages).toEqual([]);
+    expect(account({ steps, warmupWaitsMs: [], acquire: histogramOf([5, 1]) }).outages).toEqual([outage(1000, 3000)]);
+    // A lock with a queue has no last attempt, but its first request did not have to wait.
+    const warmupWaitsMs = [1, ...Array<number>(2000).fill(3000)];
+    expect(account({ steps, warmupWaitsMs, isOpen: true }).outages).toEqual([outage(1000, 3000)]);
+  });
+
+  it('do not depend on how long the failed requests waited', () => {
+    const failures = [{ key: 0, fromMs: 1000, untilMs: 6000 }];
+    const round = account({ steps: [], warmupWaitsMs: [], failures, service: histogramOf([8, 5000]) });
+    expect(round.outages).toEqual([outage(1000, 60_000, false)]);
   });
 
   it('are stored up to a limit, but all of them get their unsent requests', () => {
@@ -98,12 +109,11 @@ describe('the outages of a round', () => {
   });
 
   it.each<[string, Partial<typeof defaults>, number]>([
-    ['twice a quick request for a lock', {}, 400],
+    ['twice the fastest request for a lock', {}, 400],
     ['twice the median of calls', { strategy: { calls: { redis: [], postgres: [] } } }, 1000],
-    ['only 250 ms if no request succeeded', { round: { grantsInWindow: 0 } }, 250],
   ])('must exceed %s', (_, changes, leastMs) => {
-    const service = histogramOf([1, 1], [4, 200], [900, 300], [200, 500], [895, 700]);
-    const outagesAfter = (ms: number) => account({ ...changes, service, steps: [wait(1000, 1000 + ms)] }).outages;
+    const warmupWaitsMs = [200, 300, 500, 500, 700, 700];
+    const outagesAfter = (ms: number) => account({ ...changes, warmupWaitsMs, steps: [wait(1000, 1000 + ms)] }).outages;
     expect(outagesAfter(leastMs - 1)).toHaveLength(0);
     expect(outagesAfter(leastMs + 1)).toHaveLength(1);
   });
@@ -158,7 +168,8 @@ describe('the unsent requests of a round', () => {
 
   it('follow the pace of the warm-up if the fault is prepared at once', () => {
     const steps = [wait(-10, -10), wait(-5, -5), wait(1000, 3000)];
-    expect(account({ steps, faults: [{ record: kill, preparationStartMs: 0 }] }).unsent?.count).toBe(400 - 6);
+    const faults = [{ record: kill, preparationStartMs: 0 }];
+    expect(account({ steps, warmupWaitsMs: [], faults }).unsent?.count).toBe(400 - 6);
   });
 
   it.each<[string, Partial<typeof defaults>]>([

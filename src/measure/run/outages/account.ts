@@ -15,9 +15,12 @@ import { subjectOf } from '../../../rules/subject.js';
 import { lastActivityOf } from './last-activity.js';
 import { sum } from '../../../base/sum.js';
 
-/** Returns how long a normal reply takes. With long jobs, every request may have waited, but its last attempt has not. */
-function quickReplyMs({ service, acquire }: Pick<Histograms, 'service' | 'acquire'>, quantile: number): number {
-  const times = [service, acquire].flatMap((histogram) => quantileNs(histogram, quantile) ?? []);
+/**
+ * Returns how long a normal reply takes, from successful requests and their last attempts. Failed requests do not
+ * count, because their long waits would hide the outage that caused them.
+ */
+function quickReplyMs({ waits }: GrantGaps, { acquire }: Histograms, quantile: number): number {
+  const times = [waits, acquire].flatMap((histogram) => quantileNs(histogram, quantile) ?? []);
   return times.length === 0 ? 0 : Math.min(...times) / 1e6;
 }
 
@@ -32,7 +35,7 @@ export function withOutages(
   const { plan, strategy, shape } = spec;
   const { course, history } = round;
   const silences = course?.outages.filter(({ silentServers }) => silentServers.length > 0) ?? [];
-  const quickMs = round.grantsInWindow === 0 ? 0 : quickReplyMs(histograms, subjectOf(strategy).quickQuantile);
+  const quickMs = quickReplyMs(gaps, histograms, subjectOf(strategy).quickQuantile);
   const failures = measured.reports.flatMap((report) => report.failures);
   const isPlannedSwitch = plan.faults.every(
     ({ options }) => options['how'] === 'command' || options['how'] === 'planned',

@@ -3,6 +3,7 @@ import { shortestOutageMs, type Demand, type GrantGap } from '../../../rules/out
 import { rowFlags, type GrantRows } from '../../../contract/index.js';
 import type { AffectedHolder } from '../../../faults/shared/completed-fault.js';
 import type { FailedSpan } from '../../record/failure-log.js';
+import { emptyHistogram, recordNs } from '../../record/histogram.js';
 
 interface Holder {
   readonly key: number;
@@ -24,6 +25,8 @@ const isLongJob = (rows: GrantRows, row: number): boolean =>
 export class GrantGaps {
   /** The grants of the warm-up, and the time of the first one. */
   readonly warmup = { grants: 0, fromMs: 0 };
+  /** The waits of all successful requests, including those of the warm-up, whose first request finds the lock free. */
+  readonly waits = emptyHistogram();
   readonly #gaps: OpenGap[] = [];
   readonly #openNs: number;
   readonly #closeMs: number;
@@ -47,6 +50,7 @@ export class GrantGaps {
 
   row(rows: GrantRows, row: number): void {
     if ((rows.flags[row] & rowFlags.unknown) !== 0) return;
+    recordNs(this.waits, 1000 * rows.acquireUs[row]);
     const enterMs = (rows.enterNs[row] - this.#openNs) / 1e6;
     if (enterMs < 0) {
       this.warmup.grants += 1;
