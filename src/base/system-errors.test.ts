@@ -7,6 +7,7 @@ const systemError = (code: string, message: string, path?: string): Error =>
 
 it.each([
   [systemError('EMFILE', "too many open files, open 'a'"), 'ulimit -n'],
+  [new LockbenchError('SERVER_FAILED', 'cannot start\nCould not create a socket: Too many open files'), 'ulimit -n'],
   [new Error('Cannot read package config /app/package.json: too many open files.'), 'ulimit -n'],
   [new Error('Cannot read package config /app/package.json: Too many open files in system.'), 'fs.file-max'],
   [new LockbenchError('UNREACHABLE', 'cannot connect: connect EMFILE 127.0.0.1:7', 'Start it by hand.'), 'ulimit -n'],

@@ -325,7 +325,7 @@ function perGrant(what: 'commands' | 'roundTrips', help: string): Metric {
 
 function whyNotCounted({ topology, grants, grantsInWindow, verdicts }: RunResult): string {
   if (topology.kind === 'none') return 'this strategy uses no servers';
-  if (grants === 0) return nobodyGotIt;
+  if (grants + grantsInWindow === 0) return nobodyGotIt;
   if (grantsInWindow === 0) return 'no acquire finished within the measured time. Use a longer --duration';
   const isIncomplete = verdicts.some(({ evidence }) =>
     evidence.some((one) => one.kind === 'reason' && one.what === 'records-missing'),

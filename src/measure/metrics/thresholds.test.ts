@@ -68,7 +68,8 @@ describe('a threshold', () => {
     ['violations', { verdicts: [] }, 'did not check'],
     ['violations', { verdicts: [undecided('mutual-exclusion', 'a worker died')] }, 'inconclusive'],
     ['commandsPerGrant', { commandsPerGrant: null }, 'cannot see their commands'],
-    ['commandsPerGrant', { commandsPerGrant: null, grants: 0 }, 'no client acquired the lock'],
+    ['commandsPerGrant', { commandsPerGrant: null, grants: 0 }, 'cannot see their commands'],
+    ['commandsPerGrant', { commandsPerGrant: null, grants: 0, grantsInWindow: 0 }, 'no client acquired the lock'],
     // Earlier versions stored 0 for lock files.
     ['roundTripsPerGrant', { roundTripsPerGrant: 0 }, 'cannot see their commands'],
     ['starved', { fairness: { jain: null, starved: 0 } }, 'no client acquired the lock'],

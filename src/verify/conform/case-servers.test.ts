@@ -1,9 +1,14 @@
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ServerControl } from '../../backends/open-servers.js';
 import { delay } from '../../base/clock.js';
 import type { NodeEndpoint } from '../../servers/endpoint.js';
 import type { Role } from '../../servers/roles.js';
 import { Server, watchReplies } from './case-servers.js';
+import { findings } from './testing.js';
+import { firstCase } from './types.js';
 
 /** Returns a server that replies to its pings only when the test calls one of `replies`. */
 function slowServer() {
@@ -47,4 +52,27 @@ describe('the pings of a test case', () => {
     await delay(40);
     expect(replies).toEqual([]);
   });
+});
+
+it('a correct lock passes if three of its five servers stall once, so that a release times out', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'lockbench-stall-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const file = join(folder, 'pauses.mjs');
+  writeFileSync(
+    file,
+    `import redlock from '${new URL('../../../strategies/redlock.js', import.meta.url)}';
+    import { call } from '${new URL('../../../strategies/shared/send.js', import.meta.url)}';
+    let releases = 0;
+    export default { ...redlock, name: 'pauses', async open(nodes, ...more) {
+      const session = await redlock.open(nodes, ...more);
+      const release = session.release.bind(session);
+      const pause = (node) => call(node.shared, { name: 'CLIENT', args: ['PAUSE', 300] }, 1000);
+      return Object.assign(session, { async release(grant) {
+        if ((releases += 1) === 1) await Promise.all(nodes.slice(2).map(pause));
+        return release(grant);
+      } });
+    } };`,
+  );
+  const found = await findings(new Map([['pauses', [firstCase]]]), () => file);
+  expect(found.get('pauses')?.get(firstCase)).toMatchObject({ verdict: 'pass' });
 });

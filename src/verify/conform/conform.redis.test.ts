@@ -4,66 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { loadPluginFile } from '../../user-code/plugins.js';
-import type { LockStrategy, Topology } from '../../contract/index.js';
-import { conform } from './conform.js';
-import { firstCase, listCases, type LockUnderTest } from './types.js';
-import type { CaseResult } from './results.js';
-import { repeatIfMissed } from '../../base/repeat.testing.js';
-import { wasTooBusy } from './run-case.js';
+import { findings } from './testing.js';
+import { firstCase } from './types.js';
 
 const suiteLimitMs = 120_000;
-
-async function lockUnderTestOf(file: string, name: string): Promise<LockUnderTest> {
-  const strategy = await loadPluginFile<LockStrategy>('strategy', file);
-  const options = Object.fromEntries(Object.entries(strategy.options).map(([key, field]) => [key, field.default]));
-  const quorum = strategy.topology === 'quorum';
-  const nodes = strategy.topology === 'none' ? 0 : quorum ? 5 : 1;
-  const topology: Topology = { kind: strategy.topology, nodes, replicas: 0 };
-  const guarantees = strategy.guarantees(options, topology);
-  if ('refused' in guarantees) throw new Error(guarantees.refused);
-  const retry = { kind: 'fixed', minMs: 1, maxMs: 1, limit: null } as const;
-  const { claims } = guarantees;
-  return {
-    label: name,
-    name,
-    file,
-    options,
-    backend: strategy.backend,
-    library: null,
-    client: 'ioredis',
-    topology,
-    claims,
-    retry,
-  };
-}
-
-/** Runs the test cases in `wanted`. Returns the results, grouped by lock and then by test case. */
-async function findings(
-  wanted: ReadonlyMap<string, readonly string[]>,
-  fileOf: (name: string) => string,
-): Promise<ReadonlyMap<string, ReadonlyMap<string, CaseResult>>> {
-  const known = await listCases();
-  const contestants = await Promise.all([...wanted.keys()].map((name) => lockUnderTestOf(fileOf(name), name)));
-  const run = () =>
-    conform({
-      contestants,
-      cases: ({ name }) => known.filter((one) => wanted.get(name)?.includes(one.name)),
-      servers: 'auto',
-      image: 'redis:8-alpine',
-      signal: new AbortController().signal,
-      lockFiles: { isWanted: () => false, sentencesOf: () => [] },
-      onStart: () => {},
-      onResult: () => {},
-    });
-  const document = await repeatIfMissed(
-    run,
-    ({ results }) => results.flatMap(({ cases }) => cases).find(wasTooBusy)?.evidence ?? null,
-  );
-  return new Map(
-    document.results.map(({ strategy, cases }) => [strategy, new Map(cases.map((one) => [one.case, one]))]),
-  );
-}
 
 /**
  * Locks with a deliberate error, and the test cases that must detect the error. The locks `drift-ignored` and
@@ -128,29 +72,6 @@ it('a lock that leaves keys after late replies also fails if the process stalls 
     fails: true,
     evidence: expect.stringContaining('still on the servers'),
   });
-});
-
-it('a correct lock passes if its servers stall once, so that a release times out', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'lockbench-stall-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const file = join(folder, 'pauses.mjs');
-  writeFileSync(
-    file,
-    `import redlock from '${new URL('../../../strategies/redlock.js', import.meta.url)}';
-    import { call } from '${new URL('../../../strategies/shared/send.js', import.meta.url)}';
-    let releases = 0;
-    export default { ...redlock, name: 'pauses', async open(nodes, ...more) {
-      const session = await redlock.open(nodes, ...more);
-      const release = session.release.bind(session);
-      const pause = (node) => call(node.shared, { name: 'CLIENT', args: ['PAUSE', 300] }, 1000);
-      return Object.assign(session, { async release(grant) {
-        if ((releases += 1) === 1) await Promise.all(nodes.map(pause));
-        return release(grant);
-      } });
-    } };`,
-  );
-  const found = await findings(new Map([['pauses', [firstCase]]]), () => file);
-  expect(found.get('pauses')?.get(firstCase)).toMatchObject({ verdict: 'pass' });
 });
 
 const head = `const claims = { exclusion: true, expires: true, ownerRelease: true, toleratesDown: 0, toleratesLoss: 0 };

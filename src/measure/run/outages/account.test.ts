@@ -33,6 +33,7 @@ function histogramOf(...parts: (readonly [count: number, ms: number])[]): Float6
 const defaults = {
   steps: [wait(1000, 3000)],
   warmupWaitsMs: [1],
+  workerSteps: [] as Step[][],
   faults: [{ record: kill, preparationStartMs: 1000 }],
   faultOptions: [{}],
   failures: [] as FailedSpan[],
@@ -44,24 +45,30 @@ const defaults = {
   isOpen: false,
 };
 
+function gapsOf({ windowNs, rows }: ReturnType<typeof historyOf>): GrantGaps {
+  const gaps = new GrantGaps(windowNs);
+  for (const block of rows.blocks()) gaps.rows(block);
+  return gaps;
+}
+
 function account(changes: Partial<typeof defaults> = {}) {
   const given = { ...defaults, ...changes };
   const warmup = given.warmupWaitsMs.map((ms) => wait(-1 - ms, -1));
   const history = historyOf([...warmup, ...given.steps], { faults: given.faults.map(({ record }) => record) });
-  const gaps = new GrantGaps(history.windowNs);
-  for (const block of history.rows.blocks()) gaps.rows(block);
+  const gaps = gapsOf(history);
 
   const faults = given.faultOptions.map((options) => ({ options }));
   const plan = { faults, workers: 2, contenders: 3, durationMs: 10_000, ttlMs: 2000 };
   const spec = { plan, strategy: { ...run('single'), ...given.strategy }, shape: { open: given.isOpen } };
   const reports = [
-    { requests: [logOf({ 0: { succeeded: 30 } })], failures: [] },
-    { requests: [logOf({ 3: { succeeded: 70 } })], failures: given.failures },
+    { requests: [logOf({ 0: { succeeded: 30 } })], failures: [], lostToOthers: [] },
+    { requests: [logOf({ 3: { succeeded: 70 } })], failures: given.failures, lostToOthers: [] },
   ];
   const measured = { reports, faults: given.faults, failover: given.failover };
   const before = { round: 2, history, grantsInWindow: 100, series: series([30, 70]), ...given.round } as Round;
   const histograms = { service: given.service, acquire: given.acquire, wait: histogramOf([100, 1]) } as Histograms;
-  const round = withOutages(before, { spec, measured } as unknown as MeasuredRound, gaps, histograms);
+  const workerGaps = given.workerSteps.map((steps) => gapsOf(historyOf(steps)));
+  const round = withOutages(before, { spec, measured } as unknown as MeasuredRound, gaps, histograms, workerGaps);
   return { ...round, totalWaitMs: Math.round(exactSumNs(histograms.wait) / 1e6) };
 }
 
@@ -81,6 +88,11 @@ describe('the outages of a round', () => {
     // A lock with a queue has no last attempt, but its first request did not have to wait.
     const warmupWaitsMs = [1, ...Array<number>(2000).fill(3000)];
     expect(account({ steps, warmupWaitsMs, isOpen: true }).outages).toEqual([outage(1000, 3000)]);
+  });
+
+  it('do not depend on which worker found the lock free', () => {
+    const workerSteps = [[wait(1000, 3000)], [wait(-2, -1)]];
+    expect(account({ workerSteps, isOpen: true }).outages).toEqual([outage(1000, 3000)]);
   });
 
   it('do not depend on how long the failed requests waited', () => {
