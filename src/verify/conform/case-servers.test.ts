@@ -28,9 +28,9 @@ describe('the pings of a test case', () => {
     await delay(60);
     expect(late.replies).toHaveLength(1);
     late.replies[0](true);
-    await expect.poll(() => late.replies, { interval: 5 }).toHaveLength(2);
+    await Promise.resolve();
     expect(stop()).toBeGreaterThan(30);
-    expect(crashed.replies).toEqual([]);
+    expect([late.replies.length, crashed.replies.length]).toEqual([2, 0]);
   });
 
   it('do not count the time in which the test case has frozen the server', async () => {
