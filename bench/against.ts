@@ -16,7 +16,7 @@ import { contention } from '../src/verify/virtual-time/costs/costs.js';
 import { after, nowMs } from '../src/base/clock.js';
 import { openCatalogue } from '../src/plan/catalogue.js';
 import { resolvePlan } from '../src/plan/resolve.js';
-import { retryMs } from '../src/verify/virtual-time/costs/cost-stage.js';
+import { meanRetryMs } from '../src/contract/plan.js';
 import { VirtualRunner } from '../src/verify/virtual-time/virtual-runner.js';
 import { growthKinds, type GrowthName } from '../src/contract/growth.js';
 
@@ -116,7 +116,7 @@ async function virtualWaitUs(file: string, load: Load): Promise<number> {
   const options = { strategy: file, env: 'REDIS_URL' };
   const [strategy] = resolvePlan(options, await openCatalogue(options), 0).strategies;
   const runner = await VirtualRunner.open({ strategy, signal: new AbortController().signal });
-  const trial = { load, jobs: 1_000, thinkMs: contention.thinkMs, ttlMs: 10_000, retryMs };
+  const trial = { load, jobs: 1_000, thinkMs: contention.thinkMs, ttlMs: 10_000, retryMs: meanRetryMs };
   const figures = await runner.load(trial).finally(() => runner.close());
   if (typeof figures === 'string') throw new Error(figures);
   return figures.waitUs.p90;

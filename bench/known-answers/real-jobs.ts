@@ -22,7 +22,7 @@ interface Client {
   tries: number;
 }
 
-/** Models ten hours of a lock that clients poll with the default backoff, or of one that serves them in order. */
+/** Models ten hours of a lock that clients poll with a backoff, or of one that serves them in order. */
 function modelOf(holdMs: number, isFair: boolean): Answer {
   const random = seededRandom(1, 'model');
   const asking = (ms: number): Client => {
@@ -53,7 +53,7 @@ function modelOf(holdMs: number, isFair: boolean): Answer {
 }
 
 const fourPoints: Tolerance = { text: '4 points', holds: (expected, measured) => Math.abs(measured - expected) <= 4 };
-const command = '--strategy single,failover,redlock,redlock-fair --latency 1ms';
+const command = '--strategy single,failover,redlock,redlock-fair --latency 1ms --retry full-jitter:5ms-500ms';
 
 function rowsOf(holdMs: number): readonly Row[] {
   const [polling, fair] = [false, true].map((isFair) => modelOf(holdMs, isFair));
@@ -76,7 +76,7 @@ export const realJobParts: Readonly<Record<string, Part>> = {
   jobs: {
     title: 'Jobs of real length',
     subject:
-      'Does a comparison with long jobs give the true waits and failures? The expected values come from a discrete-event model of ten hours, in which an ideal lock is polled with the default backoff, or serves its clients in order with two round trips for each handoff.',
+      'Does a comparison with long jobs give the true waits and failures? The expected values come from a discrete-event model of ten hours, in which an ideal lock is polled with a backoff, or serves its clients in order with two round trips for each handoff.',
     method: `Each job length is one run of \`${command}\` with that \`--hold\`: 8 clients on one key, which give up after 5 s.`,
     rows: () => [200, 1000].flatMap(rowsOf),
   },

@@ -22,6 +22,7 @@ import { prepareBenchmark } from './run.js';
 import type { PreparedCommand } from './step.js';
 import { clientsOf } from '../plan/resolve-client.js';
 import { designOf } from './compare-options.js';
+import type { Plan } from '../contract/plan.js';
 
 const summaryFile = 'summary.json';
 
@@ -106,8 +107,15 @@ async function oneServerOf(candidate: string, { topology }: RunResult, args: Arg
 }
 
 function retryOf({ retry }: RunResult): RawOptions {
-  if (retry.onlyIfSingleAttempt) return {};
   return { retry: retryOption(retry), ...(retry.limit != null && { retries: retry.limit }) };
+}
+
+/** Leaves the retries to an adapter that has its own, although the stored policy has come as an option. */
+function withOwnRetries(plan: Plan): Plan {
+  const strategies = plan.strategies.map((lock) =>
+    lock.env === undefined ? lock : { ...lock, retry: { ...lock.retry, onlyIfSingleAttempt: true as const } },
+  );
+  return { ...plan, strategies };
 }
 
 /** Returns the stored client, unless the candidate cannot use it. */
@@ -149,11 +157,14 @@ export async function prepareStored(args: Args): Promise<PreparedCommand> {
     run,
     ...limitsOf(args),
   };
+  const typed = [...Object.keys(givenOptions(args)), ...texts[0].settings.map(([key]) => key)];
+  const leavesRetries = run.retry.onlyIfSingleAttempt === true && !typed.some((key) => /^retr(y|ies)$/.test(key));
   return prepareBenchmark(
     { ...args, ...options, strategy: candidate },
     {
       amend: (now) => withBaseline(now, baseline),
       countsCosts: hasContendedCosts(run),
     },
+    leavesRetries ? withOwnRetries : undefined,
   );
 }

@@ -60,6 +60,7 @@ async function prepare(
       plan: comparison.plan,
       locks: comparison.benchmark.strategies,
       warnings: comparison.warnings,
+      opening: header,
       temporary: { [Symbol.dispose]: () => revisions.remove() },
       async run(progress, interruption, onReport) {
         const note = (text: string): void => progress.note(text);

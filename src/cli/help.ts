@@ -224,7 +224,7 @@ const overviewOptions: readonly Words[] = [
   ['--keys 100', 'number of lock names'],
   ['--hold 20ms', 'how long a client holds the lock'],
   ['--ttl 2s', 'lease duration'],
-  ['--retry fixed:200ms', 'backoff between acquire attempts'],
+  ['--retry fixed:200ms', 'delay between acquire attempts'],
   ['--duration 30s', 'how long to measure'],
   ['--fault kill@2s', 'inject a fault'],
   ["--threshold 'wait.p99<5ms'", 'fail if a limit is not met'],

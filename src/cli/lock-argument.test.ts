@@ -19,7 +19,8 @@ it.each<[string, object]>([
   ['compare --strategy ./a.mjs --against main', { _: ['compare', './a.mjs'] }],
   ['compare single ./a.mjs', { _: ['compare'], baseline: 'single', candidate: './a.mjs' }],
   ['compare ./a.mjs --baseline single', { _: ['compare'], baseline: 'single', candidate: './a.mjs' }],
-  ['scorecard ./a.mjs --strategy etcd', { _: ['scorecard', './a.mjs'], strategy: 'etcd' }],
+  ['scorecard ./a.mjs --strategy etcd', { _: ['scorecard', './a.mjs'], strategy: ['etcd'] }],
+  ['scorecard single', { _: ['scorecard'], strategy: ['single'] }],
 ])('reads %s', async (line, args) => {
   expect(await parsed(line)).toMatchObject(args);
 });

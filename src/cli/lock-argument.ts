@@ -21,9 +21,10 @@ export async function withLocksInPlace(args: Args, commands: readonly string[]):
   if (['run', 'conform', 'calibrate'].includes(command))
     return { ...args, _: [command], strategy: locks.length === 1 ? locks[0] : locks };
   // The scorecard judges the user's first lock, and compares it with the others.
-  if (command === 'scorecard' && words.length > 1) {
+  if (command === 'scorecard' && words.length > 0) {
     const own = words.filter(isPath).slice(0, 1);
-    return { ...args, _: [command, ...own], strategy: locks.filter((lock) => !own.includes(lock)) };
+    const others = locks.filter((lock) => !own.includes(lock));
+    return { ...omit(args, 'strategy'), _: [command, ...own], ...(others.length > 0 && { strategy: others }) };
   }
   const others = omit(args, 'strategy');
   if (command === 'compare' && args['against'] === undefined && args['candidate'] === undefined) {

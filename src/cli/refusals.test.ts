@@ -47,7 +47,10 @@ it.each([
   [['compare', '--baseline', 'single,redlock', '--candidate', 'single'], 'expected one strategy'],
   [['compare', '--baseline', 'single', '--candidate', 'single', '--workers', '2'], 'does not support --workers'],
   [['compare', '--baseline', 'single', '--candidate', 'single', '--budget', '3s'], '--budget 3s is too short'],
-  [['compare', '--baseline', 'single', '--candidate', 'single', '--keys', '1'], 'a shorter --retry'],
+  [
+    ['compare', '--baseline', 'single', '--candidate', 'single', '--keys', '1', '--retry', 'full-jitter'],
+    'a shorter --retry',
+  ],
   [['compare', '--baseline', 'single', '--candidate', 'single', '--inconclusive', 'no'], 'expected one of pass, fail'],
   [['compare', '--strategy', './a.js'], 'no git revision to compare with'],
   [['--baseline', 'single'], '--baseline works only with a command such as lockbench compare'],

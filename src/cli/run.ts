@@ -9,6 +9,7 @@ import { withMachines } from './machines.js';
 import { createPlan } from './make-plan.js';
 import { chooseReports, saveAndPublish } from './write-reports.js';
 import type { PrepareCommand, PreparedCommand } from './step.js';
+import type { Plan } from '../contract/index.js';
 
 export const prepareRun: PrepareCommand = async (args) => {
   const varied = variedOptions(args);
@@ -19,19 +20,23 @@ export const prepareRun: PrepareCommand = async (args) => {
 export async function prepareBenchmark(
   args: Args,
   comparison: Pick<BenchmarkOptions, 'amend' | 'countsCosts'> = {},
+  adjust = (plan: Plan): Plan => plan,
 ): Promise<PreparedCommand> {
   const searches = searchesOf(args);
   const planned = await createPlan(args);
-  const { plan, external } = planned;
+  const { external } = planned;
+  const plan = adjust(planned.plan);
   const warnings = [...planned.warnings, ...planned.unused];
   const reports = await chooseReports(args, true);
+  const opening = [...describePlan(plan), ...estimateLines(expectedTime([plan], searches === 'never'))];
   return {
     plan,
     locks: plan.strategies,
     warnings,
+    opening,
     async run(progress, interruption, onReport) {
       const note = (text: string): void => progress.note(text);
-      progress.header([...describePlan(plan), ...estimateLines(expectedTime([plan], searches === 'never'))]);
+      progress.header(opening);
       warnings.forEach(note);
       let logLines: LogLines | undefined;
       const result = await withMachines(args, { plan, external }, progress, interruption, (machines) =>

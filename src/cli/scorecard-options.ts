@@ -9,7 +9,6 @@ import { LockbenchError, type Load, type LockSettings, type Plan } from '../cont
 import { openCatalogue } from '../plan/catalogue.js';
 import { resolvePlan } from '../plan/resolve.js';
 import { defaultTtlMs } from '../contract/plan.js';
-import { shippedRetry } from '../scorecard/benchmark.js';
 import { ttlFor } from '../scorecard/load-limits.js';
 import { usualWaitMs, type WrittenCode } from '../scorecard/load.js';
 import { runOptions, type RawOptions } from '../plan/options.js';
@@ -52,7 +51,7 @@ export function benchmarkOptionsOf(given: RawOptions, hasFile: boolean): RawOpti
 /** Returns the plan of that benchmark, with a TTL that outlasts its jobs. */
 export function benchmarkPlanOf(options: RawOptions, resolve: (options: RawOptions) => Plan): Plan {
   const jobs = resolve({ ...omit(options, 'threshold'), strategy: 'single', ttl: '24h' });
-  const plan = resolve({ ...options, retry: shippedRetry, ttl: `${Math.max(defaultTtlMs, ttlFor(jobs))}ms` });
+  const plan = resolve({ ...options, ttl: `${Math.max(defaultTtlMs, ttlFor(jobs))}ms` });
   const ofOneLock = plan.thresholds.find(({ strategy }) => strategy !== null);
   if (ofOneLock !== undefined)
     throw new LockbenchError(

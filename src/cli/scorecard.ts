@@ -23,7 +23,7 @@ import { shortagesOf } from '../scorecard/load-limits.js';
 import { runScorecard, scorecardFile, type ScorecardOptions } from '../scorecard/scorecard.js';
 import { readFinishedTests } from '../stored/scorecard.js';
 import { exitCodeOf } from '../scorecard/exit-code.js';
-import { gatingFaults, testsOf } from '../scorecard/tests.js';
+import { eventTestsOf, gatingFaults, testsOf } from '../scorecard/tests.js';
 import { textOption, type Args } from './args.js';
 import { givenOptions } from './make-plan.js';
 import { loadOfBenchmark } from '../scorecard/benchmark.js';
@@ -213,13 +213,14 @@ function prepareExplanation(
       `The faults are ${catalogue.faults.map((one) => one.name).join(', ')}.`,
     );
   const own = ownLockOptions(args);
-  const [test] = testsOf(
-    strategy,
-    [names],
-    catalogue.faults,
-    (raw) => resolvePlan({ ...own, ...raw }, catalogue, 0),
-    1,
-  );
+  const planner = {
+    faults: catalogue.faults,
+    trials: 1,
+    resolve: (raw: RawOptions) => resolvePlan({ ...own, ...raw }, catalogue, 0),
+  };
+  const test =
+    testsOf(strategy, [names], planner.faults, planner.resolve, 1).at(0) ??
+    eventTestsOf(strategy, planner).find(({ fault }) => names.includes(fault));
   if (test === undefined)
     throw new LockbenchError(
       'BAD_ARGUMENT',
@@ -228,7 +229,7 @@ function prepareExplanation(
     );
   const { explain: _, ...others } = args;
   const { lock, fault, plan, options } = test;
-  return isSimulated(plan.strategies[0], fault)
+  return test.event === undefined && isSimulated(plan.strategies[0], fault)
     ? prepareSimulation({ ...others, _: ['simulate', lock], fault } as Args, onPhase)
     : prepareRun({ ...others, ...options, _: [], strategy: [lock], verbose: true } as Args, onPhase);
 }

@@ -10,7 +10,8 @@ import { catalogueFor } from '../plan/catalogue.js';
 import { ownLockOptions, type RawOptions } from '../plan/options.js';
 import { defaultValues } from '../plan/read-options.js';
 import { resolvePlan } from '../plan/resolve.js';
-import { parseStrategies } from '../plan/strategy-text.js';
+import { withLibraryDefaults } from '../plan/library-defaults.js';
+import { parseStrategies, strategyText } from '../plan/strategy-text.js';
 import { kindsOf, troublesOf } from '../verify/virtual-time/faults.js';
 import { checkSimulation, simulate, type SimulationRequest } from '../verify/virtual-time/simulate.js';
 import { faultKinds } from '../verify/test-cases/faults.js';
@@ -46,7 +47,8 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
   const forMs = parsedOption(options, 'for') as number | null;
   const pairs = parsedOption(options, 'pairs');
   const seed = Number(parsedOption(options, 'seed') ?? 0);
-  if (parseStrategies([lock]).length > 1)
+  const texts = parseStrategies([lock]);
+  if (texts.length > 1)
     throw new LockbenchError(
       'BAD_ARGUMENT',
       `simulate tests one lock, but got several: ${lock}`,
@@ -57,8 +59,11 @@ export async function planSimulation(lock: string, options: RawOptions): Promise
   const printed =
     text === null || /^\d+$/.test(text) ? null : parseTestCase(currentTestCase(text), Object.keys(faultKinds));
   const raw: RawOptions = { ...ownLockOptions(options), strategy: lock, client, nodes, topology, replicas };
-  const strategy = resolvePlan(raw, await catalogueFor(raw), 0).strategies[0]!;
   const kinds = kindsOf([fault].flat().map(String));
+  const catalogue = await catalogueFor({ ...raw, fault: kinds });
+  // A replay names its lock in full.
+  const named = withLibraryDefaults(texts[0], text === null ? kinds : [], catalogue);
+  const strategy = resolvePlan({ ...raw, strategy: strategyText(named) }, catalogue, 0).strategies[0]!;
   const faults = troublesOf(kinds);
   const asked = faults.length === 0 ? null : faults;
   const wanted = [...kinds, ...(printed?.faults.map(({ kind }) => kind) ?? [])];

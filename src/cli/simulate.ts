@@ -58,7 +58,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const page = simulationPage(
         simulation,
         exitCode,
-        simulateCommand(lock, args),
+        simulateCommand(strategy.library === null ? lock : strategy.label, args),
         wayOut,
         plan.asked == null ? scorecardCommand(strategy) : null,
       );

@@ -14,10 +14,13 @@ import { noOtherServers, setPermission, type ServerPermission } from '../user-co
 import type { RawOptions } from '../plan/options.js';
 import type { Page } from '../reports/shared/page.js';
 import { nowMs, yieldTurn } from '../base/clock.js';
+import { printable } from '../base/terminal-text.js';
 
 export interface PreparedCommand extends LocksOfCommand {
   /** The validated settings, which --dry-run prints as JSON. */
   readonly plan: unknown;
+  /** The first lines of the run, which --dry-run prints instead of the JSON in a terminal. */
+  readonly opening?: readonly string[];
   /** Warnings about the options. --dry-run prints them. In a real run, the method `run` must print them. */
   readonly warnings?: readonly string[];
   /**
@@ -66,8 +69,18 @@ async function prepareAndRun(
   }
   await noteVariables(step, progress);
   for (const text of step.warnings ?? []) progress.note(text);
-  await print(`${JSON.stringify(step.plan, null, 2)}\n`);
+  await print(`${dryRunText(step, args, process.stdout.isTTY)}\n`);
   return exitCodes.ok;
+}
+
+export function dryRunText(
+  step: Pick<PreparedCommand, 'plan' | 'opening'>,
+  args: RawOptions,
+  isTerminal: boolean,
+): string {
+  if (step.opening === undefined || !isTerminal || args['format'] === 'json') return JSON.stringify(step.plan, null, 2);
+  const closing = 'The options are valid, and nothing has run. For the whole plan, add --json';
+  return [...step.opening.map(printable), closing].join('\n');
 }
 
 export function chooseLoading(args: RawOptions, onPhase: (text: string) => void): void {

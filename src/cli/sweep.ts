@@ -124,21 +124,22 @@ async function prepare(
   const variesRate = planned.some((one) => one.plan.rateHz !== first.rateHz);
   const unused = planned[0].unused.filter((text) => planned.every((one) => one.unused.includes(text)));
   const warnings = [...new Set(planned.flatMap((one) => one.warnings)), ...unused];
+  const opening = [
+    `seed ${sweep.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
+    description,
+    ...replayLines(first.replay && { ...first.replay, ...(variesRate && { speed: 1 }) }),
+    ...estimateLines(found === null ? timeLeftOf(sweep.next(new Map()), searchesOf(args) === 'never') : null),
+  ];
   return {
     plan,
     locks: first.strategies,
     warnings,
+    opening,
     async run(progress, interruption) {
       const note = (text: string): void => progress.note(text);
       // Another copy of the command may have resumed the sweep while this one loaded the user's code.
       const unfinished = found !== null && isInUse(found.folder) ? null : found;
-      const expected = unfinished === null ? timeLeftOf(sweep.next(new Map()), searchesOf(args) === 'never') : null;
-      progress.header([
-        `seed ${sweep.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
-        description,
-        ...replayLines(first.replay && { ...first.replay, ...(variesRate && { speed: 1 }) }),
-        ...estimateLines(expected),
-      ]);
+      progress.header(opening);
       warnings.forEach(note);
       if (unfinished !== null) note(`resuming the interrupted parameter sweep in ${unfinished.folder}`);
       const result = await withMachines(args, planned[0], progress, interruption, (machines) =>

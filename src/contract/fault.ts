@@ -344,11 +344,6 @@ export interface FaultTrial {
   readonly lasts?: string;
   /** Command-line options that this fault needs in addition to the usual ones. */
   readonly options?: Readonly<Record<string, string | number>>;
-  /**
-   * If true, third-party lock libraries keep their default settings. Normally lockbench sets their timeouts, and this
-   * can hide the effect of the fault.
-   */
-  readonly needsLibraryDefaults?: true;
   readonly predictions: readonly Prediction[];
 }
 
@@ -379,6 +374,8 @@ export interface Fault<O = Options> {
   readonly defaults?: { readonly ttl?: number; readonly persistence?: Persistence };
   /** Returns whether the lease must last longer than a failover. The default TTL then grows with `downAfter`. */
   needsLongLease?(options: O): boolean;
+  /** True if lockbench's timeouts for a published library would hide the effect, so that it keeps its own. Default: false */
+  readonly needsLibraryDefaults?: true;
   readonly options: OptionSpec<O>;
   readonly scorecard: FaultTrial;
   readonly needs: FaultNeeds;

@@ -147,6 +147,8 @@ export interface Protection {
   readonly isLost: boolean;
   /** Whether a job was stopped after another client had taken its lock. Null if the test case showed neither. */
   readonly isTold: boolean | null;
+  /** The probes that showed nothing, because a stall or a missed fault disturbed all their runs. Missing if none. */
+  readonly disturbed?: readonly ('renewal' | 'signal')[];
 }
 
 export interface LockTest {

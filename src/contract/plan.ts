@@ -129,8 +129,12 @@ export interface Hold {
 /** The default of `--ttl`, in ms. */
 export const defaultTtlMs = 2000;
 
-/** The default of `--retry`. */
-export const defaultRetry: RetryPlan = { kind: 'full-jitter', minMs: 5, maxMs: 500, limit: null };
+/** The default of `--retry`. The generated locks poll in the same way. */
+export const defaultRetry: RetryPlan = { kind: 'uniform', minMs: 10, maxMs: 30, limit: null };
+export const meanRetryMs = (defaultRetry.minMs + defaultRetry.maxMs) / 2;
+
+/** The policy that `--retry full-jitter` means without times. */
+export const usualBackoff: RetryPlan = { kind: 'full-jitter', minMs: 5, maxMs: 500, limit: null };
 
 /** Addresses of servers that the user has started. lockbench starts all other servers itself. */
 export type Addresses<E extends Endpoint = Endpoint> = Readonly<Partial<Record<BackendName, readonly E[]>>>;
@@ -361,4 +365,6 @@ export interface ThresholdResult extends Omit<ThresholdPlan, 'strategy'> {
   readonly lowerPercentile?: string;
   /** Set if the measured value meets the limit, but none of the long jobs that could exceed it has run. */
   readonly missingJobs?: { readonly leastMs: number; readonly neededDurationMs: number };
+  /** Set if the run ended before the lease of a crashed or stalled holder. A run of this many ms would outlast it. */
+  readonly neededDurationMs?: number;
 }

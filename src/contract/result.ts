@@ -295,6 +295,8 @@ export interface RunResult extends Hold {
   readonly requests: Requests;
   /** Included in `waitUs` and in the metric `failed`, but not in the request counts. Missing if there were none. */
   readonly unsent?: UnsentRequests;
+  /** The part of `requests` that began or ended during an outage, without the lock. Missing if there were none. */
+  readonly lostInOutages?: Pick<Requests, 'gaveUp' | 'failed'>;
   /** Number of warm-up requests that waited through a whole round. They count only in `waitUs.max`. Missing if 0. */
   readonly starvedRequests?: number;
   /** The part of `starvedRequests` that never acquired the lock. They count as unfinished. Missing if 0. */

@@ -17,6 +17,7 @@ export interface WarningValues {
   'code-threw': { readonly count: number; readonly errors: readonly string[]; readonly places: readonly string[] };
 
   'exclusion-untested': { readonly reason: string | null };
+  'recovery-untested': NoValues;
   'data-unchecked': { readonly design: string; readonly wasSimulationTried: boolean };
   'simulation-warning': { readonly names: readonly string[] };
 

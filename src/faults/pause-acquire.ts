@@ -120,9 +120,9 @@ export default {
   defaultTarget: '',
   events: ['acquire-sent'],
   options: {},
+  needsLibraryDefaults: true,
   scorecard: {
     options: { contenders: 1, think: '20ms', ttl: '1s', duration: '5s' },
-    needsLibraryDefaults: true,
     predictions: [
       {
         locks: ['never-expires', 'postgres'],

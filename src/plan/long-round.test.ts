@@ -78,12 +78,15 @@ describe('a load that mostly waits', () => {
 it.each([
   ['short jobs', { hold: '19ms' }],
   ['many requests', { rate: 2500, keys: 5000, hold: '20ms' }],
-  ['quick retries', { retry: 'fixed:2ms' }],
   ['a fault', { fault: 'kill' }],
   ['a ramp', { rate: '1..4' }],
   ['a number of operations', { operations: 10 }],
 ])('a load with %s gets no long round', (_, options) => {
   expect(mainOf(planOf(options)).queueWarmupMs).toBeUndefined();
+});
+
+it.each([{ retry: 'fixed:2ms' }, { contenders: 200 }])('polling takes no long round away: %j', (options) => {
+  expect(mainOf(planOf(options)).queueWarmupMs).toBeDefined();
 });
 
 it("a load on the user's servers gets no long round", () => {

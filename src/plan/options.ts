@@ -10,7 +10,7 @@ import type { PluginKind } from '../user-code/plugins.js';
 import { allClients } from './resolve-client.js';
 import { backendNames, backends } from '../backends/registry.js';
 import { formatRetry } from '../rules/retry-name.js';
-import { defaultRetry, defaultTtlMs } from '../contract/plan.js';
+import { defaultRetry, defaultTtlMs, meanRetryMs } from '../contract/plan.js';
 
 /** Options as the user wrote them, before they are checked. */
 export type RawOptions = Readonly<Record<string, OptionValue | readonly OptionValue[] | undefined>>;
@@ -455,13 +455,13 @@ const table = {
     retry: {
       kind: 'text',
       default: formatRetry(defaultRetry),
-      help: 'backoff between acquire attempts, such as fixed:200ms or full-jitter:5ms-500ms. fixed is a constant delay, uniform:0-500ms is a random delay in that range, and full-jitter is exponential backoff with jitter',
+      help: 'delay between acquire attempts, such as fixed:200ms or full-jitter:5ms-500ms. fixed is a constant delay, uniform is a random delay in its range, and full-jitter is exponential backoff with jitter',
       ...comparable,
       commands: [...comparing, 'init'],
       byCommand: {
         init: {
           help: "with --like: the generated lock's average delay between acquire attempts",
-          defaultText: '20ms',
+          defaultText: `${meanRetryMs}ms`,
         },
       },
     },
@@ -816,7 +816,7 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
   'dry-run': {
     kind: 'boolean',
     default: false,
-    help: 'check all options and print the plan, but do not run it',
+    help: 'check all options and print the plan, but do not run it. In a pipe, the plan is JSON',
     commands: [...testing, 'ci'],
     isInConfigFile: false,
   },

@@ -57,7 +57,8 @@ it('has a client for each request of a burst, even on one key', async () => {
 it('keeps clients for waiting requests until they would have their lock or give up', async () => {
   const rows = Array.from({ length: 100 }, (_, at) => `${100 * at + 1},a,200\n`).join('');
   const load = write('queue.csv', `time_ms,key,duration_ms\n${rows}`);
-  const contendersOf = async (wait: string) => (await planOf({ load, wait, workers: 1 })).contenders;
+  const contendersOf = async (wait: string) =>
+    (await planOf({ load, wait, workers: 1, retry: 'full-jitter' })).contenders;
   const withReserve = (peak: number): number => Math.ceil(1.25 * peak + 4 * Math.sqrt(peak));
   // Ten requests arrive per second, and each stays for the wait and its job.
   expect(await contendersOf('3s')).toBe(withReserve(33));

@@ -31,6 +31,7 @@ import { checkSentinelVariables, whyNoTimer, whyNoTopology } from './wrong-topol
 import { serverVariables } from '../user-code/server-variables.js';
 import { growthKinds } from '../contract/growth.js';
 import { parseLimit, splitSize } from '../rules/limits.js';
+import { withLibraryDefaults } from './library-defaults.js';
 
 export const lockOptions = ['client', 'topology', 'nodes', 'replicas', 'retry', 'retries', 'fencing'] as const;
 
@@ -60,7 +61,7 @@ export function resolveStrategies(
   external: Addresses,
   farthestMs = 0,
 ): readonly StrategyPlan[] {
-  const texts = parseStrategies(given.strategy ?? defaultValues.strategy);
+  const texts = locksOf(given, catalogue);
   if (texts.length === 0) problems.add('--strategy', '', 'at least one strategy');
   const plans = texts.flatMap((text) => {
     const options = keepsQuorum(text, texts, given, catalogue) ? { ...given, topology: 'quorum' as const } : given;
@@ -86,6 +87,19 @@ export function resolveStrategies(
       'the same strategy is listed twice. To measure every strategy several times, use --repeat',
     );
   return plans.map((plan) => withFittingTimer(plan, farthestMs));
+}
+
+/** Returns the locks of `--strategy`. A library that gets its defaults anyway is measured once, even if it is also listed so. */
+function locksOf(
+  { strategy = defaultValues.strategy, fault = [] }: GivenOptions,
+  catalogue: Catalogue,
+): StrategyText[] {
+  const typed = parseStrategies(strategy);
+  const faults = fault.map((text) => text.split(/[:@,+]/)[0]);
+  return typed.flatMap((text) => {
+    const lock = withLibraryDefaults(text, faults, catalogue);
+    return lock !== text && typed.map(strategyText).includes(strategyText(lock)) ? [] : lock;
+  });
 }
 
 /** Gives several servers to an adapter that uses them all, because one server would hide its quorum or sharding bugs. */

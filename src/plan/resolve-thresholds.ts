@@ -1,5 +1,6 @@
 /** Parses the option `--threshold`, such as `wait.p99<5ms`, and checks that the run measures this metric. */
 import {
+  costKinds,
   LockbenchError,
   thresholdOperators,
   type Plan,
@@ -14,9 +15,11 @@ import { parseLimit } from '../rules/limits.js';
 import { metricNamed, metrics, type Metric } from '../measure/metrics/metrics.js';
 import type { Problems } from './problems.js';
 import { isSoak } from '../rules/soak.js';
+import { growthKinds } from '../contract/growth.js';
+import { isLabelOf } from './library-defaults.js';
 
 export interface MeasuredPlan {
-  readonly strategies: readonly Pick<StrategyPlan, 'label' | 'topology' | 'calls'>[];
+  readonly strategies: readonly Pick<StrategyPlan, 'label' | 'topology' | 'calls' | 'env'>[];
   readonly trials: boolean;
   readonly rateHz: number | null;
   readonly extendEveryMs: number | null;
@@ -79,7 +82,8 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
     problems.add(option, text, thresholdFormat);
     return null;
   }
-  const { label, operator, value } = parsed;
+  const { operator, value } = parsed;
+  const label = fullLabel(parsed.label, plan);
   const metric = metricNamed(parsed.metric);
   if (metric === undefined) {
     const names = metrics.map(({ name }) => name);
@@ -103,6 +107,7 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
   const apps = plan.strategies.filter(({ calls }) => calls !== undefined).map((app) => app.label);
   if (apps.length === 0 || label === null || apps.includes(label)) {
     checkLocks(text, label, plan, problems);
+    checkCounted(threshold, plan, problems);
     return threshold;
   }
   if (!ofOneCall.test(metric.name))
@@ -115,6 +120,31 @@ function resolveThreshold(text: string, plan: MeasuredPlan, problems: Problems):
   const app = apps.find((one) => label.startsWith(`${one}:`));
   if (app !== undefined) return { ...threshold, strategy: app, call: label.slice(app.length + 1) };
   return { ...threshold, strategy: apps.length === 1 ? apps[0] : null, call: label };
+}
+
+function fullLabel(typed: string | null, { strategies }: MeasuredPlan): string | null {
+  if (typed === null || strategies.some(({ label }) => label === typed)) return typed;
+  return strategies.find(({ label }) => isLabelOf(typed, label))?.label ?? typed;
+}
+
+/** Refuses a limit on a cost for a lock whose costs are not counted, because the run could only fail. */
+function checkCounted(
+  { text, strategy, metric }: ThresholdPlan,
+  { strategies }: MeasuredPlan,
+  problems: Problems,
+): void {
+  if (!(metric in costKinds || metric in growthKinds)) return;
+  const adapter = strategies.find(({ env }) => env !== undefined);
+  const other = strategies.find(
+    ({ label, env, topology }) =>
+      env === undefined && (strategy === null ? topology.kind !== 'none' : strategy === label),
+  );
+  if (other === undefined) return;
+  const advice =
+    adapter === undefined
+      ? 'Use roundTripsPerGrant or commandsPerGrant'
+      : `Use --threshold '${adapter.label}:${text.replace(/^.*:/, '')}'`;
+  problems.refuse(option, text, `${metric} is counted only for an adapter, and ${other.label} is none. ${advice}`);
 }
 
 function missingFor({ name }: Metric, { trials, rateHz, extendEveryMs }: MeasuredPlan): string | null {

@@ -30,6 +30,7 @@ import { isFailover } from '../rules/failover-runs.js';
 import { withTimeForLongJobs, type Pace } from '../rules/fault-times.js';
 import { applyDefaults } from './precedence.js';
 import { resolveReplay } from './resolve-replay.js';
+import { longestSleepMs } from '../rules/retry-name.js';
 
 /** Maximum length in ms of a run with --operations but without --duration. */
 const operationsLimitMs = 600_000;
@@ -68,7 +69,7 @@ export function resolvePlan(raw: RawOptions, catalogue: Catalogue, seed: number,
   const latencyMs = resolveLatency(options.latency, strategies, problems);
   const resource = resolveResource(workload, strategies, given.resource ?? null, isolate, faults.length > 0, problems);
   checkLength(raw, given, problems);
-  const pace = { ...plain, ...hold, rateHz, retryMaxMs: Math.max(0, ...strategies.map(({ retry }) => retry.maxMs)) };
+  const pace = { ...plain, ...hold, rateHz, retryMaxMs: Math.max(0, ...strategies.map(longestSleepMs)) };
   const durationMs =
     given.duration ??
     Math.max(defaultDurationMs(given, faults, strategies, pace), 'rampToHz' in ramp ? usualRampMs : 0);

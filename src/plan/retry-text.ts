@@ -2,12 +2,12 @@
  * Parses and formats the option `--retry`, such as `full-jitter:5ms-500ms`, `uniform:0-500ms` or `fixed:200ms`. The
  * times are optional.
  */
-import { defaultRetry, type RetryPlan } from '../contract/index.js';
+import { usualBackoff, type RetryPlan } from '../contract/index.js';
 import { parseDurationMs } from '../base/units.js';
 import type { Parsed } from './read-options.js';
 
 const defaultTimes: Readonly<Record<RetryPlan['kind'], readonly [number, number]>> = {
-  'full-jitter': [defaultRetry.minMs, defaultRetry.maxMs],
+  'full-jitter': [usualBackoff.minMs, usualBackoff.maxMs],
   uniform: [0, 500],
   fixed: [200, 200],
 };

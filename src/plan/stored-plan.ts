@@ -43,7 +43,7 @@ export function restorePlan(stored: Plan, catalogue: Catalogue): Plan {
   });
   const strategies = resolved.strategies.map((one, i) => {
     const hasExplicitTtl = stored.strategies[i].explicitTtlMs !== undefined;
-    const retry = { ...one.retry, ...(stored.strategies[i].retry?.isLeftToLock && { isLeftToLock: true as const }) };
+    const retry = { ...one.retry, ...stored.strategies[i].retry };
     return { ...(hasExplicitTtl ? one : omit(one, 'explicitTtlMs')), retry, ...pick(stored.strategies[i]) };
   });
   const plan: Plan = {
@@ -141,7 +141,7 @@ function strategyText(strategy: StrategyPlan): string {
     ...(portable.includes(topology?.kind) ? [`topology=${topology?.kind}`] : []),
     ...(topology?.replicas > 0 ? [`replicas=${topology.replicas / topology.nodes}`] : []),
     ...(topology?.timerMs === undefined ? [] : [`${failureTimerOf(strategy)?.option}=${topology.timerMs}ms`]),
-    ...(retry === undefined || retry.onlyIfSingleAttempt ? [] : [`retry=${retryOption(retry)}`]),
+    ...(retry === undefined ? [] : [`retry=${retryOption(retry)}`]),
     ...(retry?.limit == null ? [] : [`retries=${retry.limit}`]),
     ...(fencing === undefined ? [] : [`fencing=${fencing}`]),
   ];

@@ -19,8 +19,9 @@ it.each([
 it.each<[RawOptions, number]>([
   [{}, 10],
   [{ hold: '200ms', ttl: '30s' }, 62],
-  [{ hold: '1s', ttl: '3s' }, 13],
-  [{ hold: '5s', ttl: '30s' }, 79],
+  [{ hold: '1s', ttl: '3s' }, 12],
+  [{ hold: '1s', ttl: '3s', retry: 'full-jitter' }, 13],
+  [{ hold: '5s', ttl: '30s' }, 78],
   [{ hold: '30s', ttl: '40s' }, 120],
   [{ hold: '30s', ttl: '90s' }, 182],
   [{ hold: '5s', ttl: '30s', duration: '8s' }, 8],

@@ -2,9 +2,10 @@
  * Calculates how many clients an open loop needs, so that its requests do not wait for a free client. By Little's law,
  * the average number of busy clients is the rate times the length of a request.
  */
-import type { FaultPlan, Plan, ReplayedRequests } from '../contract/index.js';
+import { meanRetryMs, type FaultPlan, type Plan, type ReplayedRequests } from '../contract/index.js';
 import { leastWaitingJobMs } from './waiting-load.js';
 import { hottestShareOf } from './keys.js';
+import { longestSleepMs } from './retry-name.js';
 
 /** The highest value of `--clients`. */
 export const mostClients = 2000;
@@ -18,7 +19,6 @@ const clusterRoundTrips = 8;
 const reserveFactor = 1.25;
 const reserveDeviations = 4;
 
-const usualRetryMs = 20;
 /** Behind long jobs, a backoff reaches its longest delay. */
 const longJobsRetryMs = 250;
 /** The queue of a key has no limit near full use, so the estimate ends at this share of free time. */
@@ -51,7 +51,7 @@ function outageWaitMs(load: Load): number {
  */
 function peakRequests(plan: Load, { atMs, keys, jobsMs }: ReplayedRequests, lockMs: number): number {
   const { workers, waitMs, holdMs, strategies } = plan;
-  const retryMs = Math.max(0, ...strategies.map(({ retry }) => retry.maxMs));
+  const retryMs = Math.max(0, ...strategies.map(longestSleepMs));
   const freeMs = new Float64Array(plan.keys);
   const endsMs = atMs.map((ms, at) => {
     const requestMs = (jobsMs?.[at] ?? holdMs) + lockMs;
@@ -90,7 +90,7 @@ export function neededContenders(plan: Load, measuredLockMs = 0, recorded?: Repl
   const holders = servedPerMs * requestMs;
   const hottestUse = holders / mostHolders;
   // This share of the requests finds its key taken, and waits for the rest of a job and for a retry delay.
-  const retryMs = holdMs >= leastWaitingJobMs && plan.faults.length === 0 ? longJobsRetryMs : usualRetryMs;
+  const retryMs = holdMs >= leastWaitingJobMs && plan.faults.length === 0 ? longJobsRetryMs : meanRetryMs;
   const waiters = (servedPerMs * (requestMs + retryMs) * hottestUse) / Math.max(leastFreeShare, 1 - hottestUse);
   const burst = plan.load === 'bursts' ? requestsPerMs * plan.thinkMs : 0;
   const killedWorkers = plan.faults.filter(killsWorker).length;

@@ -5,6 +5,7 @@ import { formatCount } from '../base/units.js';
 import { sum } from '../base/sum.js';
 import { curveNines } from './percentile-curve.js';
 import type { Hold, Plan, Replay, ReplayedRequests, RunResult } from '../contract/index.js';
+import { meanRetryMs, usualBackoff, type RetryPlan } from '../contract/plan.js';
 
 /** All rows of a file, in time order. */
 export interface Traffic {
@@ -29,6 +30,12 @@ export interface TrafficFile extends Pick<Replay, 'file' | 'sha256'> {
 export const defaultPartMs = 60_000;
 /** The replay of `compare --against`. `seeds` is their total after each round. The limit applies to each seed. */
 export const simulatedReplay = { seeds: [3, 8, 24], processes: 8, mostCommands: 200_000 } as const;
+
+/** Raises the limit of a replay by what lockbench's own polling can add to a backoff, so that it hides no lock. */
+export function mostReplayedCommands({ limit }: RetryPlan): number {
+  return simulatedReplay.mostCommands * (limit === 0 ? 1 : usualBackoff.maxMs / 2 / meanRetryMs);
+}
+
 export const tooManyCommands = (most: number): string => `the load needs more than ${formatCount(most)} commands`;
 const namedKeys = 5;
 /** Simultaneous requests start this many ms apart. That is more than the rounding error of a clock reading. */

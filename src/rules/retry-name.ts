@@ -1,5 +1,5 @@
 import { formatSettingMs } from '../base/units.js';
-import type { LockTest, RetryPlan } from '../contract/index.js';
+import { defaultRetry, usualBackoff, type LockTest, type Options, type RetryPlan } from '../contract/index.js';
 
 /** Returns a retry policy as a value of `--retry`. */
 export function formatRetry({ kind, minMs, maxMs }: RetryPlan): string {
@@ -22,4 +22,24 @@ export function hasOnlyOwnRetries({ retry, lockTest }: Retried): boolean {
 /** Returns whether lockbench retries around an adapter, with a policy that the user has not chosen. */
 export function hasDefaultRetries(run: Retried & { readonly waitMs: number }): boolean {
   return run.retry.onlyIfSingleAttempt === true && run.waitMs > 0 && !hasOnlyOwnRetries(run);
+}
+
+/** Returns whether these delays can be a default, of this run or of a stored one, instead of the user's choice. */
+export function hasUsualDelays(retry: RetryPlan): boolean {
+  return [defaultRetry, usualBackoff].some((usual) => formatRetry(usual) === formatRetry(retry));
+}
+
+export interface Waiter {
+  readonly retry: RetryPlan;
+  readonly options: Options;
+  readonly file?: string | null;
+}
+
+/**
+ * Returns the time in ms for which a waiter can sleep while its key is free. A user's code, or a library with its own
+ * settings, may wait in its own way. Unless the user has described that with `--retry`, it may back off as usual.
+ */
+export function longestSleepMs({ retry, options, file = null }: Waiter): number {
+  const mayWaitByItself = file !== null || options['profile'] === 'default';
+  return mayWaitByItself && hasUsualDelays(retry) ? usualBackoff.maxMs : retry.maxMs;
 }

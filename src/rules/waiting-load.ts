@@ -12,8 +12,10 @@ type Load = Omit<Plan, 'measurements' | 'generations'>;
 
 /** From this mean length in ms on, jobs take far longer than the commands of a lock. */
 export const leastWaitingJobMs = 20;
-/** Attempts to acquire per second that leave the CPU mostly idle: for one lock, and for all that run together. */
-const idleAttemptsHz = { one: 2000, together: 4000 };
+/** Above this many requests per second, a load keeps the CPU busy, however long its jobs are. */
+const mostWaitingHz = 2000;
+/** Attempts to acquire per second, for all locks together, that leave the CPU mostly idle. */
+const idleAttemptsHz = 4000;
 
 const leastRoundMs = 30_000;
 /** A round is extended to this many requests, but for that purpose to at most `longestForRequestsMs`. */
@@ -49,20 +51,24 @@ function requestsHz(load: Load): number {
   return rateHz ?? (1000 * clientsOf(load)) / (holdMs + thinkMs + Math.min(waitMs, queueWaitMs(load)));
 }
 
-/** Counts the retries of the waiting clients too, which poll at about half of their longest delay. */
+/** Counts the retries of the waiting clients too. A backoff soon reaches its longest delay. */
 function attemptsHz(load: Load, { retry }: StrategyPlan): number {
   const waitMs = Math.min(load.waitMs, queueWaitMs(load));
   const waiters = Math.min(clientsOf(load), (requestsHz(load) * hottestOf(load) * waitMs) / 1000);
-  return requestsHz(load) + (1000 * waiters) / Math.max(1, retry.maxMs / 2);
+  const meanDelayMs = ((retry.kind === 'full-jitter' ? 0 : retry.minMs) + retry.maxMs) / 2;
+  return requestsHz(load) + (1000 * waiters) / Math.max(1, meanDelayMs);
 }
 
-/** Returns true if the load is constant, runs on servers of lockbench, and spends its time waiting for jobs. */
+/**
+ * Returns true if the load is constant, runs on servers of lockbench, and spends its time waiting for jobs. Retries do
+ * not count, because the queue needs its long round with any retry policy.
+ */
 export function mostlyWaits(load: Load): boolean {
   const { holdMs, faults, external, machines, operations, rampToHz, trials, strategies } = load;
   const isConstant = faults.length === 0 && operations === null && rampToHz === undefined && !trials;
   const isLocal = Object.keys(external).length === 0 && machines === undefined;
   if (!isConstant || !isLocal || holdMs < leastWaitingJobMs) return false;
-  return strategies.every((one) => subjectOf(one).recordsHolders && attemptsHz(load, one) <= idleAttemptsHz.one);
+  return strategies.every((one) => subjectOf(one).recordsHolders) && requestsHz(load) <= mostWaitingHz;
 }
 
 /** Returns how long to measure without `--duration`, in ms. */
@@ -91,7 +97,7 @@ export function queueFormsMs(load: Load, roundMs: number): number {
 
 /** Returns true if all locks of these loads can run together, and the CPU still stays mostly idle. */
 export const leavesCpuIdle = (loads: readonly Load[]): boolean =>
-  sum(loads, (load) => sum(load.strategies, (one) => attemptsHz(load, one))) <= idleAttemptsHz.together;
+  sum(loads, (load) => sum(load.strategies, (one) => attemptsHz(load, one))) <= idleAttemptsHz;
 
 /** Returns the schedule of the one long round. */
 export function longRoundOf(load: Load, windowMs: number): Omit<Measurement, 'name' | 'settings'> {

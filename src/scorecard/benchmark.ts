@@ -12,7 +12,7 @@ import { sentenceOf } from '../measure/metrics/warnings/sentences.js';
 import { runBenchmark } from '../measure/run/benchmark.js';
 import { hasDefaultRetries } from '../rules/retry-name.js';
 import { interrupted, reasonOf } from './cell.js';
-import { generatedRetryMs, retryText, type LoadOptions } from './load.js';
+import type { LoadOptions } from './load.js';
 import { setUpOf } from './set-up.js';
 
 /** The load of the benchmark. */
@@ -55,16 +55,12 @@ export function loadOfBenchmark(plan: Plan): BenchmarkLoad {
   return { load, rateHz, durationMs, holdMs, keys, latencyMs, waitMs, thresholds, ...optional };
 }
 
-/** The default backoff grows to 500 ms, which would decide the comparison. */
-export const shippedRetry = retryText(generatedRetryMs);
-
 /** Returns the generated lock with the servers of a row, if it has one and sets no other option. Otherwise the lock itself. */
 export async function shippedAs(strategy: string, waitMs: number, options: Options): Promise<Shipped> {
   const setUp = setUpOf(options.resolve({ strategy }).strategies[0]);
-  const { strategies, persistence } = options.resolve({ ...setUp, strategy, retry: shippedRetry });
+  const { strategies, persistence } = options.resolve({ ...setUp, strategy });
   const [own] = strategies;
-  if (own.env !== undefined)
-    return { persistence, lock: { ...own, retry: { ...own.retry, onlyIfSingleAttempt: true } } };
+  if (own.env !== undefined) return { persistence, lock: own };
   const setsOnlyServers = /^[\w-]+([@,](nodes|replicas)=\d+)*$/.test(strategy);
   const code = setsOnlyServers ? await options.writeCode(own.name, { waitMs }) : null;
   if (code === null) return { persistence, lock: own };

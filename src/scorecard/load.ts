@@ -95,8 +95,6 @@ const keptUpShare = 0.9;
 /** A real job keeps its key about this much longer than a simulated one, because timers are late and code takes time. */
 const realJobExtraMs = 1;
 export const usualWaitMs = 5000;
-/** The mean retry delay of the generated `single` in ms. */
-export const generatedRetryMs = 20;
 /** Limits for the length of the last run in ms. The lower one gives a job the time to give up. */
 const [leastLastRunMs, mostLastRunMs] = [8000, 30_000];
 
@@ -105,7 +103,7 @@ export function usualSettings(load: Load): LockSettings {
   return { ttlMs: ttlFor(load), retryMs: retryDelaysFor(load)[1]! };
 }
 
-export function retryText(retryMs: number): string {
+function retryText(retryMs: number): string {
   return `uniform:${formatSettingMs(retryMs / 2)}-${formatSettingMs(1.5 * retryMs)}`;
 }
 

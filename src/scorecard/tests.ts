@@ -109,11 +109,9 @@ export function testOf(
   const isReplicated = isFailover(fault) && options['topology'] === 'replicated';
   const traits = traitsOf(isReplicated ? { ...design, topology: { ...design.topology, kind: 'replicated' } } : design);
   const prediction = fault.scorecard.predictions.find(({ locks }) => locks?.some((one) => traits.has(one)) ?? true);
-  const getsDefaults =
-    fault.scorecard.needsLibraryDefaults === true && 'profile' in design.options && !strategy.includes('profile=');
-  const lock = getsDefaults ? `${strategy}${strategy.includes('@') ? ',' : '@'}profile=default` : strategy;
   try {
-    const plan = resolve({ warmup: '200ms', ...options, strategy: lock });
+    const plan = resolve({ warmup: '200ms', ...options, strategy });
+    const lock = design.library === null ? strategy : plan.strategies[0].label;
     return {
       strategy,
       lock,

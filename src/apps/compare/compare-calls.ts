@@ -45,6 +45,8 @@ const isOfCalls = (one: LockFinding, calls: readonly string[]): boolean =>
 function thresholdOf(threshold: ThresholdPlan, costs: readonly CallCosts[]): ThresholdResult {
   const { of } = callCosts[threshold.metric as keyof typeof callCosts];
   const figures = costs.filter(({ name }) => name === (threshold.call ?? name)).map((call) => of(call));
+  if (!figures.every((figure) => figure !== null))
+    return evaluateFigure(threshold, 'only connections to PostgreSQL are counted, and this app uses none');
   const evaluated = figures.sort((a, b) => b - a).map((figure) => evaluateFigure(threshold, figure));
   return evaluated.find(({ ok }) => !ok) ?? evaluated[0] ?? evaluateFigure(threshold, 'the costs could not be counted');
 }

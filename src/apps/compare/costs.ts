@@ -138,7 +138,7 @@ function joined(all: readonly CallCosts[]): CallCosts {
   return {
     ...all[0]!,
     roundTrips: Math.max(...all.map((one) => one.roundTrips)),
-    connections: Math.max(...all.map((one) => one.connections)),
+    connections: all[0].connections === null ? null : Math.max(...all.map((one) => one.connections ?? 0)),
     holds: [...new Map(holds.map((one) => [one.name, one])).values()],
     effects: [...new Map(all.flatMap((one) => one.effects).map((one) => [JSON.stringify(one), one])).values()],
     failure: all.some(({ failure }) => failure === null) ? null : all[0]!.failure,
@@ -149,6 +149,7 @@ function joined(all: readonly CallCosts[]): CallCosts {
 export async function countCosts(appRunner: AppRunner, folder: string): Promise<readonly CallCosts[]> {
   const runs = await runAlone(appRunner);
   const rivals = runs.flatMap(([, rival]) => (appRunner.loaded.names.includes(rival.name) ? rival : []));
+  const usesPostgres = runs.some(([run]) => run.trips.some(({ server }) => server === 'PostgreSQL'));
   const costs: CallCosts[] = [];
   for (const [run, withOtherId] of runs) {
     const [spans, others] = [spansOf(run), spansOf(withOtherId)];
@@ -178,7 +179,7 @@ export async function countCosts(appRunner: AppRunner, folder: string): Promise<
       // A timer must keep its name if its line moves.
       name: run.isTick ? run.name.replace(/:\d+$/, '') : run.name,
       roundTrips: Math.max(0, ...run.trips.map(({ depth }) => depth)),
-      connections: connectionsOf(run, spans),
+      connections: usesPostgres ? connectionsOf(run, spans) : null,
       holds: [...holds.values()],
       effects: run.trips.flatMap((trip, at) =>
         isEffect(trip)

@@ -35,8 +35,8 @@ export interface CallCosts {
   readonly name: string;
   /** Requests that are sent together count once. */
   readonly roundTrips: number;
-  /** The most connections to PostgreSQL that are in use at once. */
-  readonly connections: number;
+  /** The most connections to PostgreSQL that are in use at once. Null if the app does not use PostgreSQL. */
+  readonly connections: number | null;
   readonly holds: readonly Hold[];
   /** Each effect, with what is held meanwhile. */
   readonly effects: readonly { readonly text: string; readonly within: readonly Hold['kind'][] }[];
@@ -62,7 +62,7 @@ export const callCosts = {
     ...callCostKinds['cost.sharedLocks'],
     of: (call) => call.holds.filter(({ blocks }) => blocks.length > 0).length,
   },
-} as const satisfies Record<string, { readonly unit: MetricUnit; of(call: CallCosts): number }>;
+} as const satisfies Record<string, { readonly unit: MetricUnit; of(call: CallCosts): number | null }>;
 
 export interface Regression {
   readonly cost: keyof typeof callCostKinds;

@@ -217,7 +217,7 @@ function strategiesPage(strategies: readonly LockStrategy[]): string {
     '## Designs',
     ...lockEntries(ours),
     '## Published libraries',
-    'Their code is unchanged. Those from npm are optional dependencies, and lockbench changes some of their settings (`profile=tuned`).',
+    'Their code is unchanged. Those from npm are optional dependencies, and lockbench changes some of their settings (`profile=tuned`). Those timeouts would hide a late grant, so with `pause-acquire` as the only fault, a library gets `profile=default`, unless you set `profile` or `nodeTimeout`.',
     ...lockEntries(libraries),
   ].join('\n\n');
 }

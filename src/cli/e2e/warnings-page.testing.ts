@@ -35,7 +35,7 @@ ${troubles.map((code) => `${cells(code)} ${thresholdOf(code)} |`).join('\n')}
 
 ### Other warnings
 
-These leave the status as it is, except that \`exclusion-untested\` and \`data-unchecked\` can make [a benchmark](#benchmarks) \`INCONCLUSIVE (exit 0)\`.
+These leave the status as it is, except that \`exclusion-untested\`, \`recovery-untested\` and \`data-unchecked\` can make [a benchmark](#benchmarks) \`INCONCLUSIVE (exit 0)\`.
 
 | Code | Meaning |
 | --- | --- |

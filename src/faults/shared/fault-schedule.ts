@@ -9,6 +9,7 @@ import { stallOf, stallResultOf, whyNoTakeover } from './pause.js';
 import type { Observer } from '../../base/observer.js';
 import type { CompletedFault, FaultRecordBase } from './completed-fault.js';
 import { errorText } from '../../base/error-text.js';
+import { longestSleepMs } from '../../rules/retry-name.js';
 
 /** A fault may always wait for its trigger event for this share of the remaining time. The rest shows its effect. */
 const patienceShare = 0.5;
@@ -145,7 +146,7 @@ export class FaultSchedule {
         what: strike.what,
         unhealthy: await this.#unhealthyServers(fault),
       };
-      const limits = { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs: this.world.strategy.retry.maxMs, closeMs };
+      const limits = { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs: longestSleepMs(this.world.strategy), closeMs };
       const stalls = record.effective ? await this.#stallsOf(record, strike, plan, openMs) : { record };
       return { ...stalls, preparationStartMs, whyUntested: whyTooLateToAsk(strike, limits) };
     } catch (error) {
@@ -166,7 +167,7 @@ export class FaultSchedule {
     const { plan, strategy } = this.world;
     // After another fault, the next acquire may have to wait until the lease of a lost holder has expired.
     const blockedMs = plan.faults.length > 1 ? plan.ttlMs : 0;
-    const wantedMs = patienceMs({ ...plan, retryMaxMs: strategy.retry.maxMs }, nth) + blockedMs;
+    const wantedMs = patienceMs({ ...plan, retryMaxMs: longestSleepMs(strategy) }, nth) + blockedMs;
     const effectMs = (durationMs ?? 0) + 2 * plan.ttlMs + settlingMs;
     const eventTimeoutMs = Math.min(wantedMs, Math.max(leftMs * patienceShare, leftMs - effectMs));
     return { eventTimeoutMs, neededMs: eventTimeoutMs < wantedMs ? startMs + wantedMs + effectMs : null };

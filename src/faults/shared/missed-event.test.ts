@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { defaultRetry, type Claims } from '../../contract/index.js';
+import { usualBackoff, type Claims } from '../../contract/index.js';
 import { eventTimeout, keyNeverFree, noSuitableHolder, whyMissed, type MissedRun } from './missed-event.js';
 import { whyNoTakeover } from './pause.js';
 
@@ -48,6 +48,6 @@ it.each([
   [{ keys: 1, durationMs: 1500 }, 1450, 'Use --duration 5s'],
 ])('says what helps if nobody takes the lock of a stalled holder: %j', (plan, untilMs, text) => {
   const stall = { key: 0, contender: 0, fromMs: 1000, untilMs, leaseEndMs: 1300 };
-  const strategy = { retry: defaultRetry, claims: {} as Claims };
+  const strategy = { retry: usualBackoff, claims: {} as Claims };
   expect(whyNoTakeover(stall, { name: 'pause-holder' }, { plan, strategy })).toContain(text);
 });

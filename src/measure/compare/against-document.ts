@@ -28,6 +28,8 @@ export interface Version {
   readonly coverage: Coverage | null;
   /** False if the search for bugs was inconclusive, for example because parts of the lock could not be tested. */
   readonly isDecided: boolean;
+  /** True if that is because every probe of its protection of long jobs was disturbed. Missing otherwise. */
+  readonly isProtectionUnknown?: true;
   /** True if the lock waits or retries by itself. Missing otherwise. */
   readonly waitsByItself?: true;
 }

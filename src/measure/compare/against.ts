@@ -34,7 +34,7 @@ import { costChanges } from './cost-changes.js';
 import { bugsIn, isSearchDecided, newWarnings, requireSimulation, sharedBugs } from './new-bugs.js';
 import { newGrowths } from './growth-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
-import { lostProtection } from './lost-protection.js';
+import { isProtectionUnknown, lostProtection } from './lost-protection.js';
 import { mixedVerdict, mixVersions } from './probes/mixed-versions.js';
 import { costsWithReplay } from './replay.js';
 import { overlapBugs } from './replay-overlaps.js';
@@ -214,10 +214,11 @@ export async function comparedVersions(
   const oldBugs = before === null ? [] : await sharedBugs(before, now, signal);
   const warnings = await newWarnings(before, now, signal);
   const lost = before === null ? [] : lostProtection(before, now, warnings, accepted);
+  const isUnprobed = before !== null && lost.length === 0 && isProtectionUnknown(before, now);
   const mixed = before && overlaps !== null ? mixedVerdict(overlaps, [before, now]) : null;
   return {
     baseline: before && versionOf(before, oldBugs),
-    candidate: versionOf(now, []),
+    candidate: { ...versionOf(now, []), ...(isUnprobed && { isDecided: false, isProtectionUnknown: true }) },
     costs: costChanges(before?.costs ?? null, now.costs ?? null, accepted),
     ...(before?.growth && now.growth && { newGrowths: newGrowths(before.growth, now.growth, accepted) }),
     newMistakes: [

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { LockFinding, LockTest, Protection } from '../../contract/index.js';
-import { lostProtection } from './lost-protection.js';
+import { isProtectionUnknown, lostProtection } from './lost-protection.js';
 
 const warning = (name: LockFinding['name']): LockFinding => ({ name, isMistake: false });
 const on = (time: 'virtual' | 'real', more = {}) => ({ coverage: { time, ...more } as LockTest['coverage'] });
@@ -89,4 +89,24 @@ it.each([
 
 it('leaves out what --accept names', () => {
   expect(lostProtection({ ...renewing, ...aborts }, plain, [], ['no-renewal'])).toMatchObject([{ name: 'no-signal' }]);
+});
+
+const unseen = { isTold: null, disturbed: ['signal'] } as const;
+it.each<[string, Tested, Tested, boolean]>([
+  ['nothing was disturbed', timed(), timed(), false],
+  ['the new renewal was disturbed', timed(), timed({ disturbed: ['renewal'] }), true],
+  ['the old version had no renewal to lose', { ...timed(), ...plain }, timed({ disturbed: ['renewal'] }), false],
+  ['the old renewal was disturbed, and the new one works', timed({ disturbed: ['renewal'] }), timed(), false],
+  [
+    'the old renewal was disturbed, and the new one fails',
+    timed({ disturbed: ['renewal'] }),
+    timed({ isLost: true }),
+    true,
+  ],
+  ['the new signal was disturbed', timed(), timed(unseen), true],
+  ['the old version had no signal to lose', timed({ isTold: false }), timed(unseen), false],
+  ['the old signal was disturbed, and the new one is missing', timed(unseen), timed({ isTold: false }), true],
+  ['the old signal was disturbed, and the new one works', timed(unseen), timed(), false],
+])('the protection is unknown if %s: %#', (_, before, now, isUnknown) => {
+  expect(isProtectionUnknown(before, now)).toBe(isUnknown);
 });

@@ -36,6 +36,18 @@ function losesSignal(before: Tested, now: Tested): boolean {
   return isSameProbe && before.protection?.isTold === true && now.protection?.isTold === false;
 }
 
+/** Returns whether the new version may have lost a protection, which a disturbed probe has kept from showing. */
+export function isProtectionUnknown(before: Tested, now: Tested): boolean {
+  const [old, current] = [before.protection, now.protection];
+  if (old === undefined || current === undefined) return false;
+  const isDisturbed = ({ disturbed = [] }: Protection, probe: 'renewal' | 'signal'): boolean =>
+    disturbed.includes(probe);
+  if (hasRenewal(before) && isDisturbed(current, 'renewal')) return true;
+  if (hasRenewal(before) && isDisturbed(old, 'renewal') && current.isLost) return true;
+  if (isDisturbed(current, 'signal')) return old.isTold === true || before.abortsJobs === true;
+  return isDisturbed(old, 'signal') && current.isTold === false;
+}
+
 function asBug(finding: LockFinding, summary: string): LockFinding {
   const explanation = { ...finding.explanation, summary };
   return { ...finding, isMistake: true, accept: finding.name, text: summary, explanation };

@@ -2,8 +2,9 @@
  * Divides the time for a comparison into many short measurements. New workers are started several times, because the
  * same code can run faster in one worker than in another.
  */
-import type { Plan, RetryPlan, StrategyPlan } from '../../contract/index.js';
+import type { Plan, StrategyPlan } from '../../contract/index.js';
 import { minClusters } from '../../base/statistics.js';
+import { longestSleepMs } from '../../rules/retry-name.js';
 
 export const sides = ['baseline', 'candidate'] as const;
 export type Side = (typeof sides)[number];
@@ -55,12 +56,12 @@ export function contended({ keys, contenders }: Pick<ComparePlan, 'keys' | 'cont
 
 /** Returns the longest time in ms that a client may sleep, either before a retry or during one job and its pause. */
 export function longestEventMs(plan: ComparePlan): number {
-  const retryMs = contended(plan) ? Math.max(...sides.map((side) => longestRetryMs(plan[side].retry, plan.waitMs))) : 0;
+  const retryMs = contended(plan) ? Math.max(...sides.map((side) => longestRetryMs(plan[side], plan.waitMs))) : 0;
   return Math.max(retryMs, plan.holdMs + plan.thinkMs);
 }
 
-function longestRetryMs({ kind, minMs, maxMs, limit }: RetryPlan, waitMs: number): number {
-  return limit === 0 ? 0 : Math.min(waitMs, kind === 'fixed' ? minMs : maxMs);
+function longestRetryMs(lock: StrategyPlan, waitMs: number): number {
+  return lock.retry.limit === 0 ? 0 : Math.min(waitMs, longestSleepMs(lock));
 }
 
 function generationMs({ slices, sliceMs, warmupMs }: Omit<MeasurementSchedule, 'generations'>): number {

@@ -73,6 +73,9 @@ function hasPolled(run: RunResult): boolean {
   return tries > attempts || (commandsPerGrant ?? 0) > commandsPerNode * topology.nodes;
 }
 
+/** However quickly its clients poll, random arrivals can leave a lock with the requests of this many ms. */
+const leastStandingMs = 500;
+
 /**
  * Returns the backlog that a polling lock can have at a rate that it sustains. Its clients sleep between two attempts,
  * so it reaches its full speed only if many of them wait. By Little's law, this backlog is the rate of the hottest key
@@ -81,7 +84,7 @@ function hasPolled(run: RunResult): boolean {
 export function standingQueueOf(run: RunResult): number {
   const { load, retry, attempts } = run;
   if (load.targetHz === null || !hasPolled(run)) return 0;
-  const sleeping = (load.targetHz * hottestShareOf(run) * retry.maxMs) / 1000;
+  const sleeping = (load.targetHz * hottestShareOf(run) * Math.max(retry.maxMs, leastStandingMs)) / 1000;
   return Math.min(sleeping, mostStandingShare * attempts);
 }
 

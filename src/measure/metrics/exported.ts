@@ -4,7 +4,7 @@ import { assess } from './assessment.js';
 import { sharesOf } from './failed.js';
 import { metrics, valueOf } from './metrics.js';
 import { lacksOpenRequests } from './open-requests.js';
-import { longestOutage } from './outage.js';
+import { durationToOutlastLease, longestOutage } from './outage.js';
 
 const hasNeverRecovered = (run: RunResult): boolean => longestOutage(run)?.untilMs === null;
 
@@ -17,13 +17,14 @@ export function isMetricLowerBound(metric: string, run: RunResult): boolean {
 export function exportedAssessment(run: RunResult): RunAssessment {
   const { outcome, reason, checkedAcquires } = assess(run);
   const bounded = metrics.filter((metric) => isMetricLowerBound(metric.name, run) && valueOf(metric, run) !== null);
+  const isRecoveryDecided = run.failover?.recovery !== 'not decided' && durationToOutlastLease(run) === null;
   return {
     outcome,
     reason,
     checkedAcquires,
     openShare: sharesOf(run).open,
     lowerBounds: bounded.map(({ name }) => name),
-    neverRecovered: hasNeverRecovered(run) && run.failover?.recovery !== 'not decided',
+    neverRecovered: hasNeverRecovered(run) && isRecoveryDecided,
   };
 }
 

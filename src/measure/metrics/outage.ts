@@ -1,6 +1,7 @@
 /** Reads the outages of a result. `src/rules/outages.ts` defines them. */
 import { lengthOf, longestFirst } from '../../rules/outages.js';
 import type { FaultRecord, MeasuredOutage, RunResult } from '../../contract/index.js';
+import { longestSleepMs } from '../../rules/retry-name.js';
 
 export interface OutageOfRun {
   readonly fromMs: number;
@@ -51,4 +52,21 @@ export function withOutagesOf(kind: 'all keys' | 'blocked keys', run: RunResult)
 export function isRecurring(run: RunResult): boolean {
   const last = longestOutage(run);
   return last?.untilMs === null && (run.outages ?? []).some((one) => one.hasEnded && last.ms < 2 * lengthOf(one));
+}
+
+export const leaseOutlastsRun = "the run ended before the holder's lease";
+/** After the end of a lease, a waiter needs at most this time in ms, and one retry delay, to acquire the lock. */
+const takeoverMs = 1000;
+
+/**
+ * Returns the `--duration` in ms that shows whether the lock recovers from a crashed or stalled holder. Null unless the
+ * run ended in an outage that the lease of this holder explains.
+ */
+export function durationToOutlastLease(run: RunResult): number | null {
+  const { claims, faults, ttlMs, longestLeaseMs = ttlMs } = run;
+  const outage = longestOutage(run);
+  const hitsOnlyHolders = faults.length > 0 && faults.every(({ name }) => /^(crash|pause)-/.test(name));
+  if (outage?.untilMs !== null || !claims.expires || !hitsOnlyHolders) return null;
+  const blockedMs = longestLeaseMs + longestSleepMs(run);
+  return outage.ms > blockedMs ? null : outage.fromMs + blockedMs + takeoverMs;
 }

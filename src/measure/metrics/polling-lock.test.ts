@@ -2,17 +2,24 @@
 import { describe, expect, it } from 'vitest';
 import { parseHold } from '../../rules/hold.js';
 import { median } from '../../base/statistics.js';
-import type { Hold, RunResult } from '../../contract/index.js';
+import { defaultRetry, usualBackoff, type Hold, type RunResult } from '../../contract/index.js';
 import { lostShare, standingQueueOf } from './capacity.js';
 import { modelledRun, type PollingLock } from './polling-lock.testing.js';
 import { capacityOfRamp } from './ramp-capacity.js';
 import { invalidity, overloadOfRun, rateReached } from './run-validity.js';
 
-const even: PollingLock = { shape: 'rate', clients: 8, keys: 1, holdMs: 10, handOverMs: 1.1 };
+const even: PollingLock = { shape: 'rate', clients: 8, keys: 1, holdMs: 10, handOverMs: 1.1, retry: usualBackoff };
 const random: PollingLock = { ...even, shape: 'random' };
 const crowded: PollingLock = { ...even, clients: 200 };
 const longJobs = parseHold('p50=30ms,p99=800ms') as Hold;
-const uneven: PollingLock = { shape: 'random', clients: 50, keys: 100_000, ...longJobs, handOverMs: 2 };
+const uneven: PollingLock = {
+  shape: 'random',
+  clients: 50,
+  keys: 100_000,
+  ...longJobs,
+  handOverMs: 2,
+  retry: usualBackoff,
+};
 
 const seeds = Array.from({ length: 20 }, (_, at) => at + 1);
 const runsAt = (lock: PollingLock, rateHz: number): readonly RunResult[] =>
@@ -26,6 +33,9 @@ describe.each([
   ['an even load', even, 86],
   ['random arrivals', random, 86],
   ['many clients', crowded, 77],
+  ['an even load and polling', { ...even, retry: defaultRetry }, 88],
+  ['random arrivals and polling', { ...random, retry: defaultRetry }, 88],
+  ['many polling clients', { ...crowded, retry: defaultRetry }, 88],
 ])('with %s', (_, lock, capacityHz) => {
   it('a long run shows the true capacity', () => {
     expect(lostInLongRun(lock, 0.95 * capacityHz)).toBeLessThan(0.01);
@@ -77,7 +87,8 @@ describe('the standing queue', () => {
 
   it.each<[string, Partial<RunResult>, number]>([
     ['is the rate times the longest retry delay', {}, 40],
-    ['follows the retry delay', { retry: { ...polled.retry, maxMs: 100 } }, 8],
+    ['follows the retry delay', { retry: { ...polled.retry, maxMs: 750 } }, 60],
+    ['allows for random arrivals, however short that delay is', { retry: defaultRetry }, 40],
     ['belongs to the hottest key', { keys: 10, keyChoice: 'uniform' }, 4],
     ['is at most 5 % of a short run', { attempts: 200 }, 10],
     ['is seen in the commands of a lock file', { ...withoutRetries, commandsPerGrant: 2.5 }, 40],

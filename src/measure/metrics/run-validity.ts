@@ -1,6 +1,6 @@
 /** Finds reasons why the result of a run is invalid, for example because the measured load was lower than planned. */
 import { hasOutageExcerpt } from './symptoms.js';
-import type { Evidence, FailureCode, NodeFailure, RunResult } from '../../contract/index.js';
+import type { Evidence, FailureCode, NodeFailure, RunResult, ThresholdResult } from '../../contract/index.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { isInvalid, missedFaults } from '../../verify/checks/shared/run-checks.js';
 import { because, counted } from '../../verify/checks/shared/verdict.js';
@@ -156,18 +156,20 @@ function undecidedFailover({ failover, faults }: RunResult): Evidence[] {
   return [{ kind: 'text', text: 'it ended too early to tell whether the lock recovers from the failover' }];
 }
 
-/** A threshold that has failed is a result, whatever jobs another threshold lacks. */
-function missingLongJobs({ thresholds }: RunResult): Evidence[] {
+/** Returns the `--duration` in ms that a threshold needs, if the run was too short to decide it. */
+export const neededDurationOf = ({ missingJobs, neededDurationMs }: ThresholdResult): number | undefined =>
+  missingJobs?.neededDurationMs ?? neededDurationMs;
+
+/** A threshold that has failed is a result, whatever time another threshold lacks. */
+function undecidedThresholds({ thresholds }: RunResult): Evidence[] {
   const unmet = thresholds.filter(({ ok }) => !ok);
-  const missing = unmet.flatMap(({ missingJobs }) => missingJobs ?? []);
-  if (missing.length === 0 || missing.length < unmet.length) return [];
-  const advice = durationAdvice(Math.max(...missing.map(({ neededDurationMs }) => neededDurationMs)));
-  return [
-    {
-      kind: 'text',
-      text: `the rare long jobs that decide ${unmet.map(({ text }) => text).join(' and ')} did not run. ${advice}`,
-    },
-  ];
+  const neededMs = unmet.flatMap((threshold) => neededDurationOf(threshold) ?? []);
+  if (neededMs.length === 0 || neededMs.length < unmet.length) return [];
+  const limits = unmet.map(({ text }) => text).join(' and ');
+  const why = unmet.some(({ missingJobs }) => missingJobs !== undefined)
+    ? `the rare long jobs that decide ${limits} did not run`
+    : `it ended before the holder's lease, which decides ${limits}`;
+  return [{ kind: 'text', text: `${why}. ${durationAdvice(Math.max(...neededMs))}` }];
 }
 
 export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] {
@@ -200,7 +202,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...(hasLostTooManyServers(run) ? [because('servers-gone', unreachable)] : []),
     ...refusedWrites(run),
     ...missedFaults(faults),
-    ...missingLongJobs(run),
+    ...undecidedThresholds(run),
   ];
   const cause = whyNothingMeasured(run);
   return cause === null

@@ -17,10 +17,12 @@ import { countsViolations } from './thresholds.js';
 import { measurementWarnings } from './warnings/of-measurement.js';
 import { groupedByCode, sentenceOf } from './warnings/sentences.js';
 import { runsWithoutLock, troublesOf } from './warnings/troubles.js';
+import { neededDurationOf } from './run-validity.js';
+import { durationToOutlastLease } from './outage.js';
 
 /** Returns whether a threshold says nothing, because the run could not have shown a violation, or lacked its long jobs. */
 export function isUndecided(threshold: ThresholdResult, run: RunResult): boolean {
-  if (threshold.missingJobs !== undefined) return true;
+  if (neededDurationOf(threshold) !== undefined) return true;
   if (!countsViolations(threshold) || threshold.isSimulated) return false;
   return isSafetyInconclusive(run) && (threshold.ok || assess(run).outcome === 'invalid');
 }
@@ -36,6 +38,8 @@ function untestedWarnings(run: RunResult): AssessedWarning[] {
   if (runsWithoutLock(run)) return [];
   const { strategy: lock, design, appTest, faults, thresholds } = run;
   const { whyUntested: reason } = assess(run);
+  if (reason === null && durationToOutlastLease(run) !== null)
+    return [assessed({ code: 'recovery-untested', lock, values: {} }, true)];
   if (isSafetyInconclusive(run)) {
     const asksForSafety = faults.length > 0 || thresholds.some((threshold) => isUndecided(threshold, run));
     return [assessed({ code: 'exclusion-untested', lock, values: { reason } }, asksForSafety)];
@@ -72,7 +76,7 @@ export function statusOfExitCode(exitCode: number): RunStatus {
 
 /** Returns whether a warning says that something went wrong, and not only that something was not tested. */
 export const causesWarn = ({ code, affectsStatus }: AssessedWarning): boolean =>
-  affectsStatus && code !== 'exclusion-untested' && code !== 'data-unchecked';
+  affectsStatus && !['exclusion-untested', 'recovery-untested', 'data-unchecked'].includes(code);
 
 export function statusOf(exitCode: number, warnings: readonly AssessedWarning[]): RunStatus {
   if (exitCode !== exitCodes.ok) return statusOfExitCode(exitCode);

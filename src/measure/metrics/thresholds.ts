@@ -8,12 +8,12 @@ import { rareJobsFor } from '../../rules/rare-jobs.js';
 import { omit } from '../../base/omit.js';
 import { formatMs } from '../../base/units.js';
 import { lacksContention } from './assessment.js';
-import { longestOutage } from './outage.js';
+import { durationToOutlastLease, leaseOutlastsRun, longestOutage } from './outage.js';
 import { metricNamed, neededSamples, valueOrReason } from './metrics.js';
 import { lockLabelOf } from '../../rules/failover-runs.js';
 import { whyRecoveryIsOpen } from './symptoms.js';
 import { sharesOf, withLowerBounds } from './failed.js';
-import { whyGivingUpHelps, type Limit } from './giving-up.js';
+import { whyLossHelps, type Limit } from './lost-requests.js';
 import { whyUnconfirmed, worstCaseOf } from './open-requests.js';
 
 /** Returns the thresholds for one strategy. The baseline `none` (no lock) gets only the thresholds that name it. */
@@ -128,15 +128,19 @@ function missingJobsOf(threshold: ThresholdPlan, run: RunResult): ThresholdResul
   return { leastMs: Math.floor(rare.leastMs), neededDurationMs: 1000 * Math.ceil(neededMs / 1000) };
 }
 
-/** Returns why a figure meets no upper limit: the lock has not recovered, so the figure would have grown. Else null. */
-function whyUnbounded({ metric, operator }: ThresholdPlan, run: RunResult): string | null {
+/** Returns a result without a value if an outage lasted until the end, so that the metric would have grown. Else null. */
+function evaluateUnbounded(threshold: ThresholdPlan, run: RunResult): ThresholdResult | null {
+  const { metric, operator } = threshold;
   if (!['<', '<=', '=='].includes(operator)) return null;
   const isCutShort = run.faults.length > 0 && run.waitUs.atLeast?.some((name) => metric === `wait.${name}`) === true;
   if (!isCutShort && metric !== 'outage' && metric !== 'failed') return null;
-  if (run.failover?.recovery === 'not decided') return whyRecoveryIsOpen(run.failover);
+  if (run.failover?.recovery === 'not decided') return evaluateFigure(threshold, whyRecoveryIsOpen(run.failover));
   const outage = longestOutage(run);
   if (outage === null || outage.untilMs !== null) return null;
-  return `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this metric has no upper bound`;
+  const neededDurationMs = durationToOutlastLease(run);
+  if (neededDurationMs !== null) return { ...evaluateFigure(threshold, leaseOutlastsRun), neededDurationMs };
+  const why = `the lock did not recover in the last ${formatMs(outage.ms)} of the run, so this metric has no upper bound`;
+  return evaluateFigure(threshold, why);
 }
 
 export const countsViolations = ({ metric }: Pick<ThresholdPlan, 'metric'>): boolean =>
@@ -155,8 +159,8 @@ export function evaluateThreshold(
       ? { ...evaluateFigure(threshold, 'this load could not have shown a violation'), isUnconfirmed: true }
       : { ...evaluated, isSimulated: true };
   const scope = threshold.call === undefined ? run : runOfCall(run, threshold.call);
-  const givingUp = scope === null ? null : whyGivingUpHelps(threshold, scope, all);
-  if (givingUp !== null) return evaluateFigure(threshold, givingUp);
+  const loss = scope === null ? null : whyLossHelps(threshold, scope, all);
+  if (loss !== null) return evaluateFigure(threshold, loss);
   const missingJobs = missingJobsOf(threshold, run);
   if (!missingJobs) return evaluated;
   const why = `no job of ${formatMs(missingJobs.leastMs)} or more ran, and such jobs alone could exceed the limit`;
@@ -171,8 +175,8 @@ function evaluateMeasured(threshold: ThresholdPlan, run: RunResult): ThresholdRe
     ? (passedByMaximum(threshold, run) ?? failedByLowerPercentile(threshold, run))
     : null;
   if (bounded !== null) return bounded;
-  const why = whyUnbounded(threshold, run);
-  if (why !== null) return evaluateFigure(threshold, why);
+  const unbounded = evaluateUnbounded(threshold, run);
+  if (unbounded !== null) return unbounded;
   // With a rising request rate, the overall value can pass although the last seconds were too slow. In that case, use
   // the value from the moment of the failure.
   const limit = run.course?.limits.find((one) => one.threshold === threshold.text);

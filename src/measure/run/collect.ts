@@ -38,6 +38,7 @@ import { LosingStreaks } from './losing-streaks.js';
 import { sum } from '../../base/sum.js';
 import { isSoak } from '../../rules/soak.js';
 import { soakOf } from './soak.js';
+import { longestSleepMs } from '../../rules/retry-name.js';
 
 export type ServersAfterRun = Pick<History, 'keysLeft' | 'hasWaiters' | 'unreachable' | 'disturbances' | 'doubts'>;
 
@@ -164,7 +165,7 @@ function scanRows(finished: MeasuredRound, history: History) {
     blockedKeys: new BlockedKeys(windowNs, { plan, strategy }, measured.faults, history.waits),
     handoffs: new Handoffs(rows.keys, windowNs),
     orphans: new OrphanedLocks(closeNs),
-    unheld: new WorstKeyGaps(history, { ttlMs: plan.ttlMs, retryMaxMs: strategy.retry.maxMs }),
+    unheld: new WorstKeyGaps(history, { ttlMs: plan.ttlMs, retryMaxMs: longestSleepMs(strategy) }),
     series: new ViolationSeries(rows.keys, series, openNs),
     splitter: new WaitSplitter(rows, clients),
     overlaps: new JobOverlaps(rows.keys),

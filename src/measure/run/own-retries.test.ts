@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { openCatalogue } from '../../plan/catalogue.js';
 import type { RawOptions } from '../../plan/options.js';
 import { resolvePlan } from '../../plan/resolve.js';
-import { storedOptions } from '../../plan/stored-plan.js';
-import { defaultRetry, type LockTest, type RetryPlan, type StrategyPlan } from '../../contract/index.js';
+import { restorePlan } from '../../plan/stored-plan.js';
+import { defaultRetry, usualBackoff, type LockTest, type RetryPlan, type StrategyPlan } from '../../contract/index.js';
 import { retryHeading } from '../../reports/benchmark/loads.js';
 import { run } from '../../reports/benchmark/testing.js';
 import { optionChanges } from '../compare/option-changes.js';
@@ -20,8 +20,8 @@ const runOf = (retry: RetryPlan, waits: boolean, tries = 20) =>
 
 it.each<[RetryPlan, boolean, boolean, string]>([
   [usual, true, false, ", the lock's own retries"],
-  [usual, false, true, ", lockbench's retry full-jitter:5ms-500ms"],
-  [defaultRetry, true, true, ", lockbench's retry full-jitter:5ms-500ms around the lock's own retries"],
+  [usual, false, true, ", lockbench's retry uniform:10ms-30ms"],
+  [defaultRetry, true, true, ", lockbench's retry uniform:10ms-30ms around the lock's own retries"],
   [{ ...defaultRetry, limit: 0 }, true, false, ", the lock's own retries"],
 ])('with %j and a lock that waits by itself (%s), lockbench retries: %s', (retry, waits, retries, heading) => {
   const strategy = withTest({ label: 'ours', retry, claims: {} } as StrategyPlan, new Map([['ours', testOf(waits)]]));
@@ -36,7 +36,7 @@ it("names only the lock's own retries if lockbench never had to add one", () => 
 
 it('a comparison says that only one version has the retries of lockbench', () => {
   expect(optionChanges(runOf(usual, false), runOf(usual, true))).toEqual([
-    { option: '--retry', baseline: 'full-jitter:5ms-500ms', candidate: 'none' },
+    { option: '--retry', baseline: 'uniform:10ms-30ms', candidate: 'none' },
   ]);
 });
 
@@ -44,9 +44,16 @@ describe('the plan of an adapter', async () => {
   const strategy = fileURLToPath(new URL('../../../../docs/our-lock.mjs', import.meta.url));
   const catalogue = await openCatalogue({ strategy });
 
+  it('keeps the policy that it ran with, whatever the default is now', () => {
+    const plan = resolvePlan({ strategy }, catalogue, 7);
+    const retry = { ...usualBackoff, onlyIfSingleAttempt: true as const };
+    const stored = { ...plan, strategies: [{ ...plan.strategies[0], retry }] };
+    expect(restorePlan(stored, catalogue).strategies[0].retry).toEqual(retry);
+  });
+
   it.each<[RawOptions, true | undefined]>([
     [{ strategy }, true],
-    [{ strategy, retry: 'full-jitter:5ms-500ms' }, undefined],
+    [{ strategy, retry: 'uniform:10ms-30ms' }, undefined],
     [{ strategy, retries: 3 }, undefined],
     [{ strategy: `${strategy}@retries=3` }, undefined],
     [{ strategy: 'single' }, undefined],
@@ -54,7 +61,7 @@ describe('the plan of an adapter', async () => {
     '%# leaves the retries to the lock only without --retry and --retries, also when it is repeated',
     (options, leaves) => {
       const plan = resolvePlan(options, catalogue, 7);
-      const repeated = resolvePlan(storedOptions(plan), catalogue, 7);
+      const repeated = restorePlan(plan, catalogue);
       expect([plan, repeated].map(({ strategies }) => strategies[0].retry.onlyIfSingleAttempt)).toEqual([
         leaves,
         leaves,

@@ -8,12 +8,13 @@ import { batchSize, runSideBySide, turnsFor, withoutSharedRounds } from './side-
 
 const catalogue = await openCatalogue();
 const planOf = (options: object = {}): Plan =>
-  resolvePlan({ strategy: 'single', hold: '50ms', ...options }, catalogue, 1);
+  resolvePlan({ strategy: 'single', hold: '50ms', retry: 'full-jitter', ...options }, catalogue, 1);
 const times = (count: number, options?: object): Plan[] => Array.from({ length: count }, () => planOf(options));
 
 it.each([
   ['six light loads', times(6), 6],
   ['more locks than fit', times(7, { strategy: 'single,setnx' }), 6],
+  ['more polling than fits', times(7, { strategy: 'single,setnx', retry: undefined }), 5],
   ['more load than fits', times(4, { rate: 1500, keys: 5000 }), 2],
   ['short jobs after long ones', [...times(2), planOf({ hold: '2ms' })], 2],
   ['short jobs', times(3, { hold: '2ms' }), 1],

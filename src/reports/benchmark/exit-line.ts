@@ -52,6 +52,8 @@ export function uncheckedDataTexts(runs: readonly RunResult[]): readonly string[
 }
 
 function outageTexts(runs: readonly RunResult[]): readonly string[] {
+  const unrecovered = warningsWith('recovery-untested', runs);
+  if (unrecovered.length > 0) return [sentenceOf(unrecovered)];
   const hasOutage = runs.some((run) => (run.course?.outages.length ?? 0) > 0 && !hasThreshold(run, 'outage'));
   if (hasOutage) return ["To fail on an outage, add --threshold 'outage<1s'"];
   return runs.some(({ cutOff }) => cutOff !== undefined) ? ['Some clients were cut off from the servers'] : [];

@@ -28,6 +28,7 @@ import { openShareFor } from '../../measure/metrics/thresholds.js';
 import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 import { busyErrorsText } from './errors.js';
 import { replayLines } from '../../rules/replay-text.js';
+import { neededDurationOf } from '../../measure/metrics/run-validity.js';
 
 export const versionLine = ({ environment, seed, startedAt }: Result): string =>
   `lockbench ${environment.lockbench}, seed ${seed}, ${startedAt}`;
@@ -238,7 +239,7 @@ export function measuredText(threshold: ThresholdResult, run?: RunResult): strin
 /** Returns the result of a threshold, such as `631us` or `631us, failed`. */
 export function thresholdText(threshold: ThresholdResult, run?: RunResult): string {
   const { observed, ok, why } = threshold;
-  if (threshold.missingJobs !== undefined) return `inconclusive, because ${why}`;
+  if (neededDurationOf(threshold) !== undefined) return `inconclusive, because ${why}`;
   if (run !== undefined && isUndecided(threshold, run))
     return `inconclusive, because this run ${ok ? 'could not have shown a violation' : 'cannot be trusted'}`;
   if (threshold.isUnconfirmed) return `cannot be confirmed, because ${why}`;

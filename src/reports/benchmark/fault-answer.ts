@@ -3,7 +3,7 @@ import { formatCount, formatMs, formatPercent, formatSettingMs, formatUs } from 
 import { inWords, plural, rangeText } from '../../base/words.js';
 import type { RunResult, FaultRecord } from '../../contract/index.js';
 import { assess } from '../../measure/metrics/assessment.js';
-import { isRecurring, longestOutage } from '../../measure/metrics/outage.js';
+import { durationToOutlastLease, isRecurring, leaseOutlastsRun, longestOutage } from '../../measure/metrics/outage.js';
 import { failedShare } from '../../measure/metrics/failed.js';
 import { lengthOf } from '../../rules/outages.js';
 import { blockerOf, namesOf, pluralNounOf, sentencesOf, shortNamesOf, shownFaults } from './run-facts.js';
@@ -11,6 +11,7 @@ import { hasManyFailures, medianCell } from './waits.js';
 import { failedFromLoad } from './load-warnings.js';
 import { impossibleLoadTexts } from './long-jobs.js';
 import { outlastsLease, runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
+import { durationAdvice } from '../../rules/fault-times.js';
 
 /** Returns the zone that all faults have hit, counted from 0. Null if there is no such zone. */
 export function lostZone(runs: readonly RunResult[]): number | null {
@@ -90,6 +91,14 @@ const troubles: readonly Trouble[] = [
     of: (run) => (isRecurring(run) ? Math.max(...(run.outages ?? []).map(lengthOf)) : null),
     format: formatMs,
     text: (size) => `had repeated outages of up to ${size}, and the last one lasted until the end of the run`,
+  },
+  {
+    of: durationToOutlastLease,
+    format: formatMs,
+    text: (_, runs) => {
+      const neededMs = Math.max(...runs.map((run) => durationToOutlastLease(run) ?? 0));
+      return `may still recover, because ${leaseOutlastsRun}. ${durationAdvice(neededMs)}`;
+    },
   },
   {
     of: (run) => outageMs(run, { hasEnded: false, isOfSomeKeys: false }),

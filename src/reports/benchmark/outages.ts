@@ -7,7 +7,7 @@ import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { takesDown } from '../../verify/checks/shared/servers-down.js';
 import { ownLeaseText } from '../../rules/lease-text.js';
 import { tooFarServers } from '../../rules/zones.js';
-import { longestOutage, withOutagesOf } from '../../measure/metrics/outage.js';
+import { durationToOutlastLease, longestOutage, withOutagesOf } from '../../measure/metrics/outage.js';
 import { numberCell, type Cell, type Column, type Note } from '../shared/page.js';
 import { noted } from '../shared/first-screen.js';
 import { blockerOf, hasFaults, sentencesOf, shownFaults, wasHit } from './run-facts.js';
@@ -15,6 +15,7 @@ import { blockerOf, hasFaults, sentencesOf, shownFaults, wasHit } from './run-fa
 function outageCell(run: RunResult): Cell {
   if (runsWithoutLock(run)) return { text: noFigure };
   const outage = longestOutage(run);
+  if (durationToOutlastLease(run) !== null) return { text: 'inconclusive', level: 'warning' };
   if (outage?.untilMs === null) return { text: 'no recovery', level: 'warning' };
   if (outage !== null) return numberCell(outage.ms, formatMs);
   return run.faults.length > 0 && !wasHit(run)

@@ -40,7 +40,7 @@ const kinds: [words: string, applies: RunChanges, nearly: RunChanges][] = [
     { handoffHz: 25, throughputHz: 100 },
   ],
   ['fairness index is 0.79', { fairness: { jain: 0.79, starved: 0 } }, { fairness: { jain: 0.8, starved: 0 } }],
-  ['1.0 % of handoffs stayed within one worker', { localHandoffShare: 0.01 }, { localHandoffShare: 0.009 }],
+  ['10 % of handoffs stayed within one worker', { localHandoffShare: 0.1 }, { localHandoffShare: 0.09 }],
   ['--retry had no effect', { retry, attempts: 900, tries: 900 }, { retry, attempts: 900, tries: 901 }],
   ['Use --zones', { ...etcd, latencyMs: [5] }, { ...quorum, latencyMs: [5] }],
 ];

@@ -10,6 +10,7 @@ const shownElsewhere: ReadonlySet<WarningCode> = new Set([
   'rate-not-reached',
   'no-acquires',
   'exclusion-untested',
+  'recovery-untested',
   'data-unchecked',
   'simulation-warning',
 ]);

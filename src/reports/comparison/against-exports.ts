@@ -14,7 +14,11 @@ import { explained, type MetricChange } from './metric-change.js';
 import { identicalResult, thresholdCase } from './revision-words.js';
 import { slowerText } from './timed-words.js';
 
-export const unfinishedSearchText = 'the lock crashed early, or too many test cases had no result';
+export function unfinishedSearchText({ exact }: AgainstDocument): string {
+  return exact.candidate.isProtectionUnknown
+    ? 'stalls disturbed every test of how the lock protects a long job'
+    : 'the lock crashed early, or too many test cases had no result';
+}
 
 const groups: Partial<Record<LockCheck['kind'], string>> = {
   'parallel keys': 'probe',
@@ -42,7 +46,7 @@ function casesOf(check: Described, document: AgainstDocument): JunitCase | reado
   if (kind === 'lost growth') return caseOf(check, 'growth', check.why);
   if (kind === 'baseline') return caseOf(check, 'validity', document.whyNoBaseline ?? '');
   if (kind === 'search') {
-    const ifSkipped = document.isIdentical ? identicalResult : unfinishedSearchText;
+    const ifSkipped = document.isIdentical ? identicalResult : unfinishedSearchText(document);
     return caseOf(check, 'validity', state === 'same' ? '' : ifSkipped);
   }
   if (kind === 'timed load')

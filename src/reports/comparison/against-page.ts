@@ -146,7 +146,7 @@ export function againstPage(document: AgainstDocument): Page {
       unconfirmedRemarks(inconclusiveLoads(report)).length > 0 || seedsWithOverlaps(exact.candidate.costs) > 0,
     reasons: [
       partial ? 'the run was interrupted' : null,
-      isDecided || isIdentical ? null : unfinishedSearchText,
+      isDecided || isIdentical ? null : unfinishedSearchText(document),
       ...lostReasons(report),
     ],
     hints: [

@@ -8,7 +8,7 @@ import type { BenchmarkLoad } from '../../scorecard/benchmark.js';
 import { isOpen, type ScorecardCell } from '../../scorecard/cell.js';
 import { untestedOf } from '../../scorecard/choice.js';
 import { deathCellOf, eventOf, events } from '../../scorecard/events.js';
-import { generatedRetryMs } from '../../scorecard/load.js';
+import { meanRetryMs } from '../../contract/index.js';
 import { serversOf, type ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
 import { recordedValues } from '../benchmark/recording.js';
@@ -96,7 +96,7 @@ function waiterText(rows: readonly ScorecardRow[], { waitMs }: BenchmarkLoad): s
   const texts = {
     own: 'its own retries and wait limit',
     generated: `the generated lock, whose requests ${limit}`,
-    lockbench: `retries about every ${formatSettingMs(generatedRetryMs)}, and requests ${limit}`,
+    lockbench: `retries about every ${formatSettingMs(meanRetryMs)}, and requests ${limit}`,
   };
   const sentences = Object.entries(texts).flatMap(([waiter, text]) => {
     const names = rows.filter(({ benchmark }) => benchmark?.figures?.waiter === waiter).map(({ strategy }) => strategy);

@@ -31,9 +31,15 @@ describe('probeProtection', () => {
     ['overlaps in each run', [overlapped(1250)], 1250, true],
     ['keeps its lock only in the last run', [stopped(1100), overlapped(1000), whole], 3000, false],
     ['meets a stall in one run', [disturbed(stopped(900)), stopped(1200)], 1200, true],
-    ['meets a stall in each run', [disturbed(stopped(900))], 900, false],
   ])('measures a job that %s', async (_, calm, keptMs, isLost) => {
     expect((await probe(calm, [])).protection).toEqual({ leaseMs: 1000, keptMs, isLost, isTold: null });
+  });
+
+  it('names the probes whose runs were all disturbed', async () => {
+    const { protection } = await probe([disturbed(stopped(900))], []);
+    expect(protection).toEqual({ leaseMs: 1000, keptMs: 900, isLost: false, isTold: null, disturbed: ['renewal'] });
+    expect((await probe([whole], [disturbed(overlapped(100))])).protection?.disturbed).toEqual(['signal']);
+    expect((await probe([whole], [disturbed(overlapped(100)), overlapped(100)])).protection?.disturbed).toBeUndefined();
   });
 
   it.each([

@@ -85,5 +85,10 @@ export async function probeProtection(
   const [kind, forMs] = lossOf(facts, time);
   const loss = { kind, forMs, process: 1, step: calm[0].step };
   const robbed = await holdsOf(3 * leaseMs, [loss], ({ stoppedMs }) => stoppedMs !== null);
-  return { leaseMs, keptMs, isLost, isTold: isSignalledIn(robbed, keptMs) };
+  const isSignalUnseen = robbed.length > 0 && robbed.every((hold) => hold.isDisturbed && hold.stoppedMs === null);
+  const disturbed = [
+    ...(calm.every(hasEndedEarly) && !isLost ? (['renewal'] as const) : []),
+    ...(isSignalUnseen ? (['signal'] as const) : []),
+  ];
+  return { leaseMs, keptMs, isLost, isTold: isSignalledIn(robbed, keptMs), ...(disturbed.length > 0 && { disturbed }) };
 }

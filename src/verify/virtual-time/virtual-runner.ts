@@ -18,6 +18,8 @@ import { startVirtualServers, type VirtualServers } from './virtual-servers.js';
 import { virtualUrls } from './world.js';
 import type { Stalls } from './costs/stalls.js';
 import type { Growth } from '../../contract/growth.js';
+import { usualBackoff } from '../../contract/plan.js';
+import { hasUsualDelays } from '../../rules/retry-name.js';
 
 /**
  * Fallback timeout for requests to the child process, in case the lock hangs. Normally, a simulation ends much earlier,
@@ -119,6 +121,16 @@ class Seat {
   }
 }
 
+/**
+ * Lets the waiters of a test case back off, unless the lock's name sets their delays. Each attempt is an injection point,
+ * so polling would spend the search on identical ones, and change the step numbers of a stored `--story`.
+ */
+function withBackoff(strategy: StrategyPlan): StrategyPlan {
+  const { retry, label } = strategy;
+  if (!hasUsualDelays(retry) || label.includes('retry=')) return strategy;
+  return { ...strategy, retry: { ...retry, ...usualBackoff, limit: retry.limit } };
+}
+
 export class VirtualRunner implements Runner {
   readonly time = 'virtual';
   #redisVersion = '';
@@ -133,7 +145,8 @@ export class VirtualRunner implements Runner {
   }
 
   /** Starts the servers and detects how the lock behaves. Throws if the lock does not work or cannot be simulated. */
-  static async open(setup: VirtualSetup): Promise<VirtualRunner> {
+  static async open(given: VirtualSetup): Promise<VirtualRunner> {
+    const setup = { ...given, strategy: withBackoff(given.strategy) };
     // Start the replicas as standalone servers. Replication is simulated by replaying the primary's writes.
     const { nodes, replicas } = setup.strategy.topology;
     const runner = new VirtualRunner([], setup.signal, setup.strategy);

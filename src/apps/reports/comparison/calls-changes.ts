@@ -130,9 +130,10 @@ export function callGroups(document: CallsAgainstDocument): readonly ChangeGroup
   const totals = candidate.flatMap(({ name, roundTrips, connections }): ChangeRow[] => {
     const old = baseline?.find((one) => one.name === name);
     const transactions = pairs.filter(({ call, named }) => call === name && named.kind === 'transaction');
+    const [label, before] = [`${name}: PostgreSQL connections`, `${old?.connections ?? '-'}`];
     return [
       { label: `${name}: round trips`, before: `${old?.roundTrips ?? '-'}`, now: `${roundTrips}`, mark: 'same' },
-      { label: `${name}: peak connections`, before: `${old?.connections ?? '-'}`, now: `${connections}`, mark: 'same' },
+      ...(connections === null ? [] : [{ label, before, now: `${connections}`, mark: 'same' } as const]),
       ...transactions.map(({ before, now, named }) => plainRow('cost.hold', name, before, now, named)),
     ];
   });

@@ -50,12 +50,8 @@ export function callsValues({
         value,
       ]),
     },
-    points: figures.map(({ call, cost, unit, value }) => ({
-      name: `${strategy}: ${call}: ${cost}`,
-      unit,
-      value,
-      extra: '',
-      better: 'smaller',
-    })),
+    points: figures.flatMap(({ call, cost, unit, value }) =>
+      value === null ? [] : { name: `${strategy}: ${call}: ${cost}`, unit, value, extra: '', better: 'smaller' },
+    ),
   };
 }

@@ -74,7 +74,7 @@ it('has only the new figures if main lacks the file', () => {
     'bugs found | none',
     'pay holds order:* | 3ms',
     'pay: round trips | 5',
-    'pay: peak connections | 1',
+    'pay: PostgreSQL connections | 1',
   ]);
   expect(Object.values(resultsOf(page))).toEqual(['none found', 'not compared', 'not checked']);
   expect(caseLinesOf(page)).toEqual(['passed | validity | search for mistakes', 'skipped | cost | pay']);

@@ -53,11 +53,11 @@ it('shows a query in a loop in each format', () => {
     'ship holds order:* | 6ms | -',
     'list holds order:* | - | 1ms',
     'pay: round trips | 5 | 21',
-    'pay: peak connections | 1 | 2',
+    'pay: PostgreSQL connections | 1 | 2',
     'ship: round trips | 8 | 5',
-    'ship: peak connections | 1 | 1',
+    'ship: PostgreSQL connections | 1 | 1',
     'list: round trips | - | 3',
-    'list: peak connections | - | 1',
+    'list: PostgreSQL connections | - | 1',
   ]);
   expect(caseLinesOf(page)).toEqual([
     'passed | validity | search for mistakes',

@@ -1,13 +1,16 @@
 /** The warnings that say how to read the numbers of a run. They do not change its status. */
-import { defaultRetry, type RunResult, type Warning } from '../../../contract/index.js';
+import type { RunResult, Warning } from '../../../contract/index.js';
 import { areSharesLuck, favoursHolder, shortRoundMs } from '../../../rules/starvation.js';
 import { subjectOf } from '../../../rules/subject.js';
 import { serversWaitForEachOther } from '../free-lock.js';
 import { hasLostTooManyServers, rateReached } from '../run-validity.js';
-import { notableShare, runsWithoutLock, showsFairness, starvationWarnings, starvedClients } from './troubles.js';
+import { runsWithoutLock, showsFairness, starvationWarnings, starvedClients } from './troubles.js';
+import { hasUsualDelays } from '../../../rules/retry-name.js';
 
 const limits = {
   runQueueWait: 0.1,
+  /** A smaller share saves less of the handoff time than two runs differ by. */
+  localHandoffs: 0.1,
   machineBusy: 0.9,
   eventLoopDelayUs: 20_000,
   /** Share of the median response time that late starts may cause. */
@@ -48,7 +51,7 @@ function unheldShare(run: RunResult): number {
 
 function ignoresRetry(run: RunResult): boolean {
   const { retry, options, attempts, tries, contenders, keys, throughputHz, holdMs, latencyUs } = run;
-  const isDefault = (['kind', 'minMs', 'maxMs', 'limit'] as const).every((name) => retry[name] === defaultRetry[name]);
+  const isDefault = hasUsualDelays(retry) && retry.limit === null;
   if (isDefault || runsWithoutLock(run)) return false;
   if (options['profile'] === 'default') return true;
   // The retries of a client that never acquires the lock are not counted, so few retries prove nothing then.
@@ -101,7 +104,7 @@ function lockWarnings(run: RunResult): Warning[] {
       values: { share: unheldShare(run), key: unheld.key, waiting: unheld.waiting },
     });
   found.push(...reconnectWarnings(run), ...starvationWarnings(run), ...fairnessWarnings(run));
-  if (localHandoffShare >= notableShare)
+  if (localHandoffShare >= limits.localHandoffs)
     found.push({ code: 'local-handoffs', lock, values: { share: localHandoffShare } });
   if (ignoresRetry(run)) found.push({ code: 'retry-ignored', lock, values: {} });
   if (run.latencyMs.some(Boolean) && serversWaitForEachOther(run))

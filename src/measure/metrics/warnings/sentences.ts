@@ -3,6 +3,7 @@ import { sum } from '../../../base/sum.js';
 import { formatBytes, formatMs, formatNumber, formatPercent, formatSettingMs, formatUs } from '../../../base/units.js';
 import { countOf, inWords, plural, rangeText } from '../../../base/words.js';
 import type { Warning, WarningCode, WarningValues } from '../../../contract/index.js';
+import { leaseOutlastsRun } from '../outage.js';
 
 interface Wording<Values> {
   /** For the manual's table of codes. */
@@ -185,6 +186,10 @@ export const wordings: { readonly [Code in WarningCode]: Wording<WarningValues[C
   'exclusion-untested': {
     meaning: 'even a broken lock would have passed, for example because there was only one client',
     text: () => 'Mutual exclusion was not tested',
+  },
+  'recovery-untested': {
+    meaning: 'the run ended before the lease of a crashed or stalled holder',
+    text: () => `Recovery was not tested, because ${leaseOutlastsRun}`,
   },
   'data-unchecked': { meaning: 'an application test had neither a `check()` nor a simulation', text: uncheckedText },
   'simulation-warning': {

@@ -32,6 +32,7 @@ import {
   type Snapshot,
 } from './snapshot.js';
 import type { WorkerSecond } from '../../record/round.js';
+import { longestSleepMs } from '../../../rules/retry-name.js';
 
 const leastIntervalMs = 250;
 /** The progress display calculates latencies and errors from about this many recent seconds. */
@@ -73,7 +74,7 @@ export class Watcher {
     this.#control = controlOf(buffers);
     this.#intervalMs = slotMsOf(plan);
     const onEvent = (text: string): void => observer.event?.(`${strategy.label}: ${text}`);
-    this.#outages = new OutageWatch(plan, strategy.retry.maxMs, () => servers.silent(), onEvent);
+    this.#outages = new OutageWatch(plan, longestSleepMs(strategy), () => servers.silent(), onEvent);
   }
 
   get doubleGrants(): number {

@@ -255,8 +255,8 @@ describe('all rounds together', () => {
 
 it('adds up each kind of job that did not fit its lease over all rounds', () => {
   const rounds = [
-    { outages: [], cutShortJobs: 1, assumedLeaseStops: 10, overrunJobs: 100 },
-    { outages: [], cutShortJobs: 2, overrunJobs: 200 },
+    { outages: [], series: [], cutShortJobs: 1, assumedLeaseStops: 10, overrunJobs: 100 },
+    { outages: [], series: [], cutShortJobs: 2, overrunJobs: 200 },
   ] as unknown as Parameters<typeof accountOf>[0];
   expect(accountOf(rounds)).toEqual({ outages: [], cutShortJobs: 3, assumedLeaseStops: 10, overrunJobs: 300 });
 });

@@ -98,6 +98,17 @@ function totalUnsent(parts: readonly Pick<Round, 'unsent'>[]): UnsentRequests {
   return { count: total('count'), failed: total('failed'), open: total('open'), surplus: total('surplus') };
 }
 
+/** Counts the requests with this outcome that began, or else those that ended, in a time slot with an outage. */
+function lostInOutagesOf({ series, outages }: Round, outcome: 'gaveUp' | 'failed'): number {
+  const slots = series.filter(({ tMs }, at) =>
+    outages.some(({ fromMs, untilMs }) => fromMs < tMs && (series[at - 1]?.tMs ?? 0) < untilMs),
+  );
+  return Math.max(
+    sum(slots, ({ planned }) => planned?.[outcome] ?? 0),
+    sum(slots, ({ ended }) => ended?.[outcome] ?? 0),
+  );
+}
+
 /** Combines the outages of all rounds, and their effects. */
 export function accountOf(
   rounds: readonly Round[],
@@ -106,6 +117,7 @@ export function accountOf(
   | 'outages'
   | 'lastActivity'
   | 'unsent'
+  | 'lostInOutages'
   | 'cutOff'
   | 'cutShortJobs'
   | 'assumedLeaseStops'
@@ -113,6 +125,10 @@ export function accountOf(
   | 'longestMeasuredJobMs'
 > {
   const unsent = totalUnsent(rounds);
+  const lostInOutages = {
+    gaveUp: sum(rounds, (round) => lostInOutagesOf(round, 'gaveUp')),
+    failed: sum(rounds, (round) => lostInOutagesOf(round, 'failed')),
+  };
   const cutOff = rounds
     .flatMap((round) => round.cutOff ?? [])
     .sort((one, other) => other.ms - one.ms)
@@ -131,6 +147,7 @@ export function accountOf(
     outages: rounds.flatMap(({ outages }) => outages),
     ...(lastActivity && { lastActivity }),
     ...(unsent.count + unsent.surplus > 0 && { unsent }),
+    ...(lostInOutages.gaveUp + lostInOutages.failed > 0 && { lostInOutages }),
     ...(cutOff && { cutOff }),
     ...(cutShortJobs > 0 && { cutShortJobs }),
     ...(assumedLeaseStops > 0 && { assumedLeaseStops }),

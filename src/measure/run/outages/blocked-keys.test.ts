@@ -36,6 +36,7 @@ function outagesOf(
   const strategy = {
     claims: { expires: true, ...claims },
     retry: { maxMs: 500 },
+    options: {},
     topology: { kind: 'single' },
   } as StrategyPlan;
   const setup = { plan: { contenders: 2, keyChoice, ttlMs: 6000 }, strategy };
@@ -94,6 +95,7 @@ describe('a holder that crashes at 1000 ms', () => {
     const strategy = {
       claims: { lease: 'session' },
       retry: { maxMs: 500 },
+      options: {},
       topology: { kind: 'cluster' },
     } as StrategyPlan;
     const keys = new BlockedKeys(
@@ -142,6 +144,7 @@ it('a dead shard blocks the keys whose requests fail or wait until it returns, e
   const strategy = {
     claims: { isSharded: true, toleratesDown: 0 },
     retry: { maxMs: 500 },
+    options: {},
     topology: { kind: 'quorum' },
   } as StrategyPlan;
   const record = fault({ name: 'kill', servers: ['master 1'], startedMs: 1000, healedMs: 4000 });

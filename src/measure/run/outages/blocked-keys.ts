@@ -14,12 +14,13 @@ import type { CompletedFault } from '../../../faults/shared/completed-fault.js';
 import { lengthOf, longestFirst, overlapOf, shortestOutageMs, type Span } from '../../../rules/outages.js';
 import type { Round } from '../../record/round.js';
 import { downTimeOf, withSilentServers } from './find-outages.js';
+import { longestSleepMs, type Waiter } from '../../../rules/retry-name.js';
 
 type KeyOutage = Required<Omit<MeasuredOutage, 'round'>>;
 
 interface Setup {
   readonly plan: Pick<Plan, 'contenders' | 'keyChoice' | 'ttlMs'>;
-  readonly strategy: Pick<StrategyPlan, 'claims' | 'retry' | 'topology'>;
+  readonly strategy: Pick<StrategyPlan, 'claims' | 'topology'> & Waiter;
 }
 
 type Fault = Pick<CompletedFault, 'stall' | 'record'>;
@@ -98,7 +99,7 @@ export class BlockedKeys {
     if (this.#shardsDown.length > 0) {
       // A request that is retried can outlast the fault, and never fail.
       const freeMs = Math.max(enterMs - rows.acquireUs[row] / 1000, this.#leftMs.get(key) ?? 0);
-      if (enterMs - freeMs > shortestOutageMs + this.setup.strategy.retry.maxMs)
+      if (enterMs - freeMs > shortestOutageMs + longestSleepMs(this.setup.strategy))
         this.#addShardWait(key, freeMs, enterMs);
       this.#leftMs.set(key, this.#msOf(rows.leaveNs[row]));
     }
@@ -142,7 +143,7 @@ export class BlockedKeys {
       .concat(nextWait ?? []);
     const longest = longestFirst(waits.map((wait) => overlapOf(wait, measured))).at(0);
     // A waiter can sleep for one retry delay while the key is free.
-    const leastMs = shortestOutageMs + this.setup.strategy.retry.maxMs;
+    const leastMs = shortestOutageMs + longestSleepMs(this.setup.strategy);
     return longest !== undefined && lengthOf(longest) > leastMs ? { key, ...longest } : null;
   }
 

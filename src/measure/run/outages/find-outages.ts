@@ -18,10 +18,11 @@ import {
 } from '../../../contract/index.js';
 import type { FaultRecordBase } from '../../../faults/shared/completed-fault.js';
 import { takesDown } from '../../../verify/checks/shared/servers-down.js';
+import { longestSleepMs, type Waiter } from '../../../rules/retry-name.js';
 
 export interface RoundFacts {
   readonly round: number;
-  readonly strategy: Pick<TestedLock, 'claims' | 'topology' | 'retry' | 'handOverMs'>;
+  readonly strategy: Pick<TestedLock, 'claims' | 'topology' | 'handOverMs'> & Waiter;
   readonly faults: readonly FaultRecord[];
   /** The times in which lockbench's own probes got no answer. */
   readonly silences: readonly Span[];
@@ -64,12 +65,12 @@ export function findOutages(gaps: readonly GrantGap[], facts: RoundFacts): Measu
   const suspects = [...silences, ...changes.map((ms) => ({ fromMs: ms, untilMs: ms + shortestOutageMs + usualMs }))];
   const serversDown = facts.isPlannedSwitch === true ? [] : faults.flatMap((fault) => downTimeOf(fault, strategy));
   const healedMs = Math.max(...faults.flatMap((fault) => fault.healedMs ?? []).filter((ms) => ms < closeMs));
-  const laterMs = leastOutageMs(false, usualMs, strategy.retry.maxMs);
+  const laterMs = leastOutageMs(false, usualMs, longestSleepMs(strategy));
   const waitBeforeMs = longestBefore === undefined ? 0 : lengthOf(longestBefore);
   // A majority of independent servers needs no failover, so the likelier cause of a short gap is a retry delay.
   const hitsServers = faults.length > 0 && faults.every(({ servers }) => servers.length > 0);
   const keepsMajority = layoutOf(strategy) === 'quorum' && hitsServers && serversDown.length === 0;
-  const retryMs = keepsMajority ? strategy.retry.maxMs + 2 * usualMs : 0;
+  const retryMs = keepsMajority ? longestSleepMs(strategy) + 2 * usualMs : 0;
   const unusualMs = leastOutageMs(true, Math.max(usualMs, waitBeforeMs), 0);
   const atFaultMs = Math.min(laterMs, Math.max(retryMs, unusualMs));
   return gaps.flatMap((gap) => {

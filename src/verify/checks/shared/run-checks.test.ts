@@ -91,7 +91,9 @@ describe('the context of the checks', () => {
   });
 
   it('adds the time of a hand-over to a fixed retry delay', () => {
-    expect(contextWith({}, { retry: { ...strategy.retry, kind: 'fixed' }, handOverMs: 7 }).retryMaxMs).toBe(27);
+    expect(contextWith({}, { retry: { ...strategy.retry, kind: 'fixed', maxMs: 20 }, handOverMs: 7 }).retryMaxMs).toBe(
+      27,
+    );
   });
 
   it.each([
@@ -284,5 +286,19 @@ describe('"held twice"', () => {
   ])('is %s if %s', (answer, _, more) => {
     const run = { verdicts: [exclusive], faults: [], detectionPower: null, contenders: 2, keyChoice: 'hot' } as const;
     expect(heldTwice({ ...run, ...more })).toBe(answer);
+  });
+});
+
+describe('an interval that is too short for a check', () => {
+  const check = 'deadlock-freedom';
+  const pass = passed(check, 10);
+  const tooShort = notDecided(check, counted('run-ms', 1000, 1230));
+  it.each([
+    ['yields to a pass', [tooShort, pass], 'pass'],
+    ['decides without a pass', [tooShort, tooShort], 'undecided'],
+    ['stays if it observed something', [notDecided(check, ...tooShort.evidence, reason('no-cpu')), pass], 'undecided'],
+    ['hides no other doubt', [tooShort, notDecided(check, counted('servers-silent', 3, 2)), pass], 'undecided'],
+  ])('%s', (_, rounds, verdict) => {
+    expect(combineVerdicts(rounds.map((one) => [one]))[0].verdict).toBe(verdict);
   });
 });

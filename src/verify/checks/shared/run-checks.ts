@@ -20,6 +20,7 @@ import { countHarm } from './resource-operations.js';
 import { because, undecided } from './verdict.js';
 import type { RoundPlan } from '../../../rules/round-plan.js';
 import { sum } from '../../../base/sum.js';
+import { longestSleepMs } from '../../../rules/retry-name.js';
 
 export function contextOf(
   plan: RoundPlan,
@@ -27,7 +28,7 @@ export function contextOf(
   harm: Harm | null,
   nodeNames: readonly string[],
 ): CheckContext {
-  const { retry, topology, handOverMs = 0 } = strategy;
+  const { topology, handOverMs = 0 } = strategy;
   const options = optionsWithWait(strategy.options, strategy.replicaWait);
   return {
     claims: strategy.claims,
@@ -36,7 +37,7 @@ export function contextOf(
     holdMs: longestJobMs(plan),
     ttlMs: plan.ttlMs,
     waitMs: plan.waitMs,
-    retryMaxMs: (retry.kind === 'fixed' ? retry.minMs : retry.maxMs) + handOverMs,
+    retryMaxMs: longestSleepMs(strategy) + handOverMs,
     isTtlDoubtful: strategy.env !== undefined && plan.ttlMs % 1000 !== 0,
     harm,
     nodeNames,
@@ -125,11 +126,12 @@ function requireEffectiveFaults(verdicts: Verdict[], { faults }: History): Verdi
 
 /**
  * Merges the results of several measurement intervals into one result per check. The worst result wins: 'fail', then
- * 'undecided', then 'pass'. The violations are summed.
+ * 'undecided', then 'pass'. An interval that was merely too short does not outweigh a pass. The violations are summed.
  */
 export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdict[] {
   const byCheck = Map.groupBy(rounds.flat(), ({ check }) => check);
-  return [...byCheck.values()].map((verdicts) => {
+  return [...byCheck.values()].map((all) => {
+    const verdicts = all.some(({ verdict }) => verdict === 'pass') ? all.filter((one) => !wasTooShort(one)) : all;
     const worst = (['fail', 'undecided'] as const).flatMap((kind) =>
       verdicts.filter(({ verdict }) => verdict === kind),
     );
@@ -142,6 +144,11 @@ export function combineVerdicts(rounds: readonly (readonly Verdict[])[]): Verdic
       samples: sum(verdicts, (one) => one.samples ?? 0),
     };
   });
+}
+
+/** A further entry of `evidence` would be an observation. */
+function wasTooShort({ verdict, evidence }: Verdict): boolean {
+  return verdict === 'undecided' && evidence.every((one) => one.kind === 'count' && one.what === 'run-ms');
 }
 
 /** Checks of the measurement itself. If one of them does not pass, the results of the run cannot be trusted. */

@@ -18,6 +18,7 @@ import { virtualUrls, type World } from '../world.js';
 import { kindOf } from '../command-kinds.js';
 import { real } from '../virtual-globals.js';
 import { commandPlaceIn } from '../../../user-code/generic-wrapper.js';
+import { meanRetryMs } from '../../../contract/plan.js';
 
 export interface CostSetup {
   readonly world: World;
@@ -94,8 +95,6 @@ export interface StageOptions {
 }
 
 export const roundTripMs = 1;
-/** Default delay before retrying a lock that is busy. */
-export const retryMs = 20;
 export const usualTtlMs = 10_000;
 const waitMs = 60_000;
 const connectMs = 100;
@@ -270,7 +269,7 @@ export class CostStage {
 
   /** Returns the delay before the next attempt. Null if the request gives up. */
   #pauseMs(job: JobOrder, tries: number, waitedMs: number, random: Random): number | null {
-    const { ttlMs = usualTtlMs, retryMs: meanMs = retryMs, patience } = job;
+    const { ttlMs = usualTtlMs, retryMs: meanMs = meanRetryMs, patience } = job;
     // Some locks stay held long after the job ends. Use a longer retry delay for them, to avoid thousands of retries.
     if (patience === undefined)
       return (0.5 + random()) * Math.max(meanMs, Math.min(ttlMs, this.setup.facts.keptMs) / 10);

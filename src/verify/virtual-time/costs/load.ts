@@ -5,7 +5,7 @@
 import { burstArrivals, evenArrivals, randomArrivals } from '../../../rules/arrivals.js';
 import { jobMsAt } from '../../../rules/hold.js';
 import { keyChooser } from '../../../rules/keys.js';
-import { simulatedReplay, tooManyCommands } from '../../../rules/replay.js';
+import { mostReplayedCommands, simulatedReplay, tooManyCommands } from '../../../rules/replay.js';
 import { seededRandom, shuffled } from '../../../base/random.js';
 import type { LoadFigures, LoadTrial } from '../../../contract/index.js';
 import { CostStage, type Client, type CostSetup, type JobOrder } from './cost-stage.js';
@@ -14,6 +14,7 @@ import { sum } from '../../../base/sum.js';
 /** Maximum number of simulated processes. If there are more clients, they share processes. */
 const mostProcesses = 25;
 const mostEvents = 1_000_000;
+const eventsPerCommand = 50;
 /** Round trip to a server on the same machine. */
 const localMs = 0.2;
 /** Each seed delays each recorded request by up to this many ms, so that no exact coincidence decides the result. */
@@ -25,11 +26,11 @@ const extendShare = 0.4;
 export async function runLoad(setup: CostSetup, trial: LoadTrial): Promise<LoadFigures | string> {
   const { load, recorded } = trial;
   const roundTripsMs = (load.latencyMs.length === 0 ? [0] : load.latencyMs).map((ms) => Math.max(ms, localMs));
-  const mostCommands = recorded ? simulatedReplay.mostCommands : mostEvents;
+  const mostCommands = recorded ? mostReplayedCommands(recorded.retry) : mostEvents;
   const options = {
     seed: recorded?.seed ?? 1,
     jitterMs: 0.05,
-    mostEvents: (recorded ? 10 : 1) * mostEvents,
+    mostEvents: recorded ? eventsPerCommand * mostCommands : mostEvents,
     roundTripsMs,
   };
   const result = await CostStage.run(setup, options, async (stage) => {
