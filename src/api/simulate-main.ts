@@ -54,7 +54,7 @@ const onNote = (text: string): void => void process.stderr.write(`lockbench: ${p
 
 answerRequests(async ({ lock, options }: SimulateRequest): Promise<SimulateAnswer> => {
   refuseUnknown(options);
-  useDotenv(options.dotenv);
+  useDotenv(options.dotenv, options);
   setLoading(parsedOption({ 'load-timeout': options.loadTimeout }, 'load-timeout') as number | null, () => {});
   const given = { ...options, 'real-time': options.realTime, 'allow-other-servers': options.allowOtherServers };
   const allowsPrograms = parsedOption({ 'allow-programs': options.allowPrograms }, 'allow-programs') === true;

@@ -42,10 +42,36 @@ describe('on Redis', () => {
     expect(await admin.call('GET', 'theirs')).toBe('1');
   });
 
-  it('stops what it cannot read, and warns of a client whose timers it cannot follow', async () => {
-    const { said, err } = await load(String.raw`${socket} socket.write('PING\r\nFLUSHALL\r\n');`, forever);
+  it('stops what it cannot read', async () => {
+    const { said } = await load(String.raw`${socket} socket.write('PING\r\nFLUSHALL\r\n');`, forever);
     expect([said, await admin.call('GET', 'theirs')]).toEqual([[expect.stringContaining('cannot be read')], '1']);
-    expect(err).toContain('app: with this client, lockbench cannot keep timers');
+  });
+
+  it('stops a timer of a client that it does not know, but not its reads', async () => {
+    const send = String.raw`socket.write('*2\r\n$3\r\nGET\r\n$1\r\na\r\n'); say('read'); socket.write('*2\r\n$3\r\nDEL\r\n$6\r\ntheirs\r\n');`;
+    const { said } = await load(`${socket} socket.resume(); ${whenLate(send)}`, late);
+    expect(said).toEqual(['read', expect.stringContaining('`DEL theirs` could change data')]);
+    expect(await admin.call('GET', 'theirs')).toBe('1');
+  });
+
+  it.each([
+    ['while it loads', `${ioredis} redis.flushdb();`],
+    ['from a timer', ioredis + whenLate('redis.flushdb();')],
+    ['from a timer of node-redis', nodeRedis('redis') + whenLate('redis.flushDb();')],
+  ])('guards a server that was only confirmed, %s', async (_, app) => {
+    const { said } = await loadOn('redis', own.servers.endpoints[0], app, late, { isNamed: false });
+    expect([said, await admin.call('GET', 'theirs')]).toEqual([[expect.stringMatching(/`FLUSHDB`/i)], '1']);
+  });
+
+  const wipes = "await redis.del(await redis.keys('the*'))";
+  it.each([
+    ['the first call', 'await callAsLock(app.call)', false],
+    ['close()', 'guard.beforeClose(); await callAsLock(app.call)', true],
+  ])('keeps %s from deleting the keys that it has found', async (_, after, isAfterFirstCall) => {
+    const app = `${ioredis} export async function call() { say(await redis.incr('counter') > 0); say(await redis.del('hashed')); ${wipes}; }`;
+    const { said } = await loadOn('redis', own.servers.endpoints[0], app, after, { isAfterFirstCall });
+    expect(said).toEqual([true, 0, expect.stringContaining('`DEL theirs` would delete or change a key that KEYS')]);
+    expect(await admin.call('GET', 'theirs')).toBe('1');
   });
 
   it("lets reads, the run's keys, other protocols and the lock's own calls pass, also after a reconnect", async () => {
@@ -53,9 +79,8 @@ describe('on Redis', () => {
     const app = `${ioredis} say(await redis.get('theirs')); say(await redis.set('a:${keyPrefix}', 'ü'));
       say(await redis.get('a:${keyPrefix}')); say(String(await once(net.connect(${other.port}, '127.0.0.1').end('GET /'), 'data')));
       export async function call() { redis.disconnect(true); await once(redis, 'close'); say(await redis.del('theirs')); }`;
-    const { said, err } = await load(app, 'await callAsLock(app.call)');
+    const { said } = await load(app, 'await callAsLock(app.call)');
     expect(said).toEqual(['1', 'OK', 'ü', 'hello', 1, 'ended']);
-    expect(err).not.toContain('with this client');
   });
 });
 
@@ -85,11 +110,25 @@ describe('on a PostgreSQL whose catalog cannot be read', () => {
   it.each([
     ['that loading sends', `${pool} pool.query('DELETE FROM a -- ${keyPrefix}');`],
     ['from a timer', pool + whenLate("pool.query({ text: 'DELETE FROM a' });")],
+    [
+      'from a timer of postgres.js',
+      `import postgres from 'postgres'; const sql = postgres(url); ${whenLate('sql`DELETE FROM ${sql`a`}`.catch(() => {});')}`,
+    ],
   ])('stops a statement %s', async (_, app) => {
     const { endpoint, received } = await agreeingPostgres();
     const { said } = await loadOn('postgres', endpoint, app, late);
-    expect(said).toEqual([expect.stringMatching(/^app\.mjs:3: `DELETE FROM a` cannot be checked \(cannot connect/)]);
+    expect(said).toEqual([expect.stringMatching(/^app\.mjs:3: `DELETE FROM a` could change or drop a/)]);
     expect(received()).not.toContain('DELETE');
+  });
+
+  it('stops the first statement of a pool that a timer connects to a confirmed server', async () => {
+    const { endpoint, received } = await agreeingPostgres();
+    const app = pool + whenLate("pool.query('DELETE FROM a WHERE b');");
+    const { said } = await loadOn('postgres', endpoint, app, late, { isNamed: false });
+    expect([said, received().includes('DELETE')]).toEqual([
+      [expect.stringContaining('`DELETE FROM a WHERE b`')],
+      false,
+    ]);
   });
 
   it('sends no part of a prepared statement before it is checked', async () => {

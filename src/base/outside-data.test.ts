@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { benchmarkRenderer, renderer, shownError, shownName, shownNames, type Meaning } from './outside-data.js';
 import { rememberPassword } from './passwords.js';
 import { numbered } from './placeholders.js';
+import { rememberPasswords } from '../servers/endpoint.js';
 
 const nowMs = 1_800_000_000_000;
 const supplied = { names: 'the-lock', durationsMs: [2500], counters: [77], nowMs };
@@ -152,4 +153,33 @@ it('masks a known secret even where its position is harmless', () => {
   rememberPassword('908172');
   const texts = [shown('name', 'a:wintertime'), shown('code', 'wintertime'), shown('error', 'no wintertime')];
   expect([...texts, shown('number', '908172'), shown('sample', '908172')].join()).toBe('a:***,***,no ***,***,***');
+});
+
+describe('the unquoted text of an error', () => {
+  it.each([
+    [
+      'quota exceeded for ann@example.com (+491701234567), card 4111 1111 1111 1111.',
+      'quota exceeded for ? (+?), card ?.',
+    ],
+    ['call +49 170 123 4567, (555) 123-4567 or 555.123.4567', 'call ?, ? or ?'],
+    ['Key (email)=(ann@example.com) exists, id=cus_NffrFeUfNV2Hib', 'Key (email)=(?) exists, id=cus_?'],
+    ['connect ETIMEDOUT 10.120.33.4:5432 for account 1234567', 'connect ETIMEDOUT ?:5432 for account ?'],
+  ])('hides the values in %s', (message, shown) => expect(shownError(message)).toBe(shown));
+
+  it.each([
+    'Error: connect ECONNREFUSED 127.0.0.1:6379',
+    'MaxRetriesPerRequestError: attempt 3 of 10, 2 of 5 servers, PostgreSQL 15.18, code 40P01',
+    'ERR_STREAM_WRITE_AFTER_END in ZREMRANGEBYSCORE at /app/lib/lock.js:370:28 and 20240101-lock.mjs:12',
+    "TypeError: this.client.setAsync isn't a function",
+    'timeout after 120000ms, waited 300000 ms at 2020-01-09T11:00:00.123Z',
+  ])('keeps %s', (message) => expect(shownError(message)).toBe(message));
+
+  it("keeps the run's own numbers and hosts", () => {
+    rememberPasswords([{ host: '10.120.33.5', port: 6379, tls: false }]);
+    const message = 'lease 120000 refused by 10.120.33.5:6379';
+    expect([shownError(message, { durationsMs: [120_000] }), shownError(message)]).toEqual([
+      message,
+      'lease ? refused by 10.120.33.5:6379',
+    ]);
+  });
 });

@@ -61,6 +61,27 @@ const beforeName =
   /\b(relation|table|column|constraint|index|function|schema|database|role|user|parameter|(sub)?command|reading|setting|property|module|package|from|into|update|where) $/i;
 const afterName = /^ ((sub)?command|argument|property|key)\b/;
 
+/** The parts of an error in turn: a time, a duration, a number in groups, or a word with its inner punctuation. */
+const partOfError = new RegExp(
+  [
+    /(?<time>\d{4}-\d\d-\d\d[ T]\d\d:[\d:.+Z-]*[\dZ]|(?<![\w.,+-])\d{1,7}(\.\d+)? ?(ms|us|s|min|(milli)?seconds?)\b)/,
+    /(?<groups>(?<![\w.:])\+?\(?\d+\)?([ ,/-]\(?\d+\)?)+(?![\w@]|[.:]\w| ?(ms|s)\b))/,
+    /[\p{L}\p{N}]([^\s(),;=<>'’"`*[\]]*[\p{L}\p{N}])?/u,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'gu',
+);
+/** Matches an error code, a command, an SQLSTATE, the class of an error, or a name such as `PostgreSQL`. */
+const technicalWord =
+  /^([A-Z]{1,17}(_[A-Z]+\d?)*|[\dA-Z]{5}|[A-Za-z]+(Error|Exception|Warning)|[A-Za-z][a-z]+[A-Z]{2,4}|[A-Z]?[a-z]{1,20})$/;
+const sourceLine = /^[\w.-]+\.([cm]?[jt]sx?|py|php|lua)(:\d+)+$/;
+
+/** The hosts of the run's servers, which errors about connections name. */
+const ownHosts = new Set(['127.0.0.1', 'localhost']);
+
+export const rememberHost = (host: string): void => void ownHosts.add(host);
+
 function levelText(level: string): string {
   const isPlain = level.split(betweenWords).every((word) => plainWord.test(word));
   if (isPlain && level.replace(/\D/g, '').length <= mostDigits) return level;
@@ -77,7 +98,7 @@ function isTimeOrAmount(sample: string): boolean {
 export function renderer({ names = '(?!)', label, durationsMs = [], counters = [], nowMs }: Supplied = {}): Render {
   const ownName = new RegExp(`(${names})`, 'g');
   const ownNumbers = [...durationsMs.flatMap((ms) => [ms, ms / 1000, Math.ceil(ms / 1000)]), ...counters].map(String);
-  const hideSecrets = secretMasker();
+  const [hideSecrets, hideInError] = [secretMasker('commands'), secretMasker('errors')];
 
   function isNow(text: string): boolean {
     const inAnyUnit = number.test(text) ? [1e3, 1, 1e-3, 1e-6].map((unitMs) => Number(text) * unitMs) : [];
@@ -98,13 +119,28 @@ export function renderer({ names = '(?!)', label, durationsMs = [], counters = [
     return isKeyOfLock ? nameText(text) : markOf(text);
   }
 
+  function wordText(word: string): string {
+    const isOwn = ownHosts.has(word.replace(/:\d+$/, '')) || ownNumbers.includes(word) || isNow(word);
+    return isOwn || technicalWord.test(word) || sourceLine.test(word) ? word : nameText(word);
+  }
+
+  /** Applies the rule for keys to the words of an error. A long number is hidden even if each of its groups is short. */
+  function unquotedText(message: string): string {
+    return message.replace(partOfError, (part: string, ...rest: unknown[]) => {
+      const { time, groups } = rest.at(-1) as Record<string, string | undefined>;
+      if (time !== undefined) return part;
+      if (groups === undefined) return wordText(part);
+      return part.replace(/\D/g, '').length > mostDigits ? markOf(part) : part;
+    });
+  }
+
   function errorText(text: string): string {
-    const message = hideSecrets(text).slice(0, longestRead);
+    const message = hideInError(text).slice(0, longestRead);
     const shown = message.replace(quotedText, (all, open: string, inner: string, close: string, at: number) => {
       const isName = beforeName.test(message.slice(0, at)) || afterName.test(message.slice(at + all.length));
       return open + (isName ? nameText(inner) : valueText(inner)) + close;
     });
-    return withoutTokens(generalized(shown).replace(ownName, (name) => label ?? name));
+    return generalized(unquotedText(withoutTokens(generalized(shown).replace(ownName, (name) => label ?? name))));
   }
 
   return (meaning, text) => {

@@ -8,17 +8,26 @@ import { spellingsOf } from './spellings.js';
 const mask = '***';
 
 /** Passes the known passwords to a child process on this machine. Programs that the child starts do not get it. */
-export const passwordsVariable = 'LOCKBENCH_KNOWN_PASSWORDS';
+const passwordsVariable = 'LOCKBENCH_KNOWN_PASSWORDS';
 
-const passwords = new Set(JSON.parse(process.env[passwordsVariable] ?? '[]') as string[]);
+const inherited = JSON.parse(process.env[passwordsVariable] ?? '[[], []]') as [string[], string[]];
 delete process.env[passwordsVariable];
+const passwords = new Set(inherited[0]);
+/** Values that may be private, but can also be an ordinary part of a command, such as the name of a table. */
+const settings = new Set(inherited[1]);
 
 /** Makes `hideSecrets` mask a password from now on, in this thread and in the processes that it starts. */
 export function rememberPassword(password: string | undefined): void {
   if (password !== undefined && password !== '') passwords.add(password);
 }
 
-export const knownPasswords = (): readonly string[] => [...passwords];
+/** Like `rememberPassword`, but leaves the value readable in the commands of a lock. */
+export const rememberSetting = (value: string): void => void settings.add(value);
+
+/** Returns the variable that tells a child process or a thread what to mask. */
+export const secretsForChild = (): NodeJS.ProcessEnv => ({
+  [passwordsVariable]: JSON.stringify([[...passwords], [...settings]]),
+});
 
 /** Matches the part of an address before its password, as in `postgres://user:`. The scheme can be missing. */
 const userAtStart = /(?:^|\/\/)[^\s/:@]*:(?!\/\/)/;
@@ -51,8 +60,10 @@ const shortestPrefix = 16;
 const spellings = new Map<string, readonly string[]>();
 
 /** Returns every spelling of every secret. The longest comes first, because one secret can contain another. */
-function allSpellings(env: NodeJS.ProcessEnv): readonly string[] {
-  const all = [...passwords, ...secretsIn(env)].flatMap((secret) => spellings.getOrInsertComputed(secret, spellingsOf));
+function allSpellings(env: NodeJS.ProcessEnv, more: Iterable<string> = settings): readonly string[] {
+  const all = [...passwords, ...more, ...secretsIn(env)].flatMap((secret) =>
+    spellings.getOrInsertComputed(secret, spellingsOf),
+  );
   return [...new Set(all)].sort((a, b) => b.length - a.length);
 }
 
@@ -91,9 +102,9 @@ export function hideSecrets(text: string, env: NodeJS.ProcessEnv = process.env):
 }
 
 /** Returns a faster `hideSecrets` for many texts, which knows only the secrets that exist at its first call. */
-export function secretMasker(): (text: string) => string {
+export function secretMasker(of: 'errors' | 'commands'): (text: string) => string {
   let secrets: readonly string[] | undefined;
-  return (text) => hideAll(text, (secrets ??= allSpellings(process.env)));
+  return (text) => hideAll(text, (secrets ??= allSpellings(process.env, of === 'errors' ? settings : [])));
 }
 
 function hideAll(text: string, secrets: readonly string[]): string {

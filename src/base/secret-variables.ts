@@ -63,3 +63,15 @@ export function secretsIn(env: NodeJS.ProcessEnv): readonly string[] {
   const secrets = Object.entries(env).flatMap(([name, value = '']) => secretsOf(name, value));
   return secrets.filter(({ length }) => length >= shortestSecret);
 }
+
+const shortestPrivate = 8;
+const duration = /^\d+(\.\d+)? ?(ms|s|m|h|d|min|(milli)?seconds?|minutes?|hours?|days?)$/i;
+const nameOfDuration = /(^|_)(MS|TTL|TIMEOUT|INTERVAL|DELAY|DURATION|SECONDS|SECS?|MILLIS)(_|$)/i;
+/** Matches the addresses and names that lockbench gives its own servers. */
+const ownName = /^((\w+:\/\/)?(localhost|127\.0\.0\.1)(:\d+)?(\/\d*)?|lockbench|postgres|zookeeper)$/;
+
+/** Returns whether a value of `--dotenv` must not appear in errors and output, whatever its name suggests. */
+export function mayBePrivate(name: string, value: string): boolean {
+  const isDuration = duration.test(value) || (/^\d+$/.test(value) && nameOfDuration.test(name));
+  return value.length >= shortestPrivate && !isDuration && !ownName.test(value);
+}

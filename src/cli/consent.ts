@@ -22,18 +22,18 @@ export async function agrees(text: string, question = 'Continue?'): Promise<bool
   }).finally(() => lines.close());
 }
 
-/** Runs `work` with what the options give the user's code. If that code wants to start a program while it loads, asks the user, and then starts over. */
+/** Runs `work` with what the options give the user's code. If that code wants to start a program, asks the user, and then starts over. */
 export async function withConsent<T>(options: RawOptions, work: () => Promise<T>): Promise<T> {
   const allowsPrograms = hasAgreedToPrograms || parsedOption(options, 'allow-programs') === true;
   setPermission({ allowsPrograms, allowsStartupWrites: parsedOption(options, 'allow-startup-writes') === true });
   if (Array.isArray(options['dotenv']))
     throw new LockbenchError('BAD_ARGUMENT', '--dotenv takes only one file', 'Join your files into one.');
-  useDotenv(options['dotenv']?.toString());
+  useDotenv(options['dotenv']?.toString(), options);
   try {
     return await work();
   } catch (error) {
     if (allowsPrograms || !(error instanceof LockbenchError) || error.code !== 'NO_CONSENT') throw error;
-    hasAgreedToPrograms = await agrees(error.message, 'Allow every program that it starts while it loads?');
+    hasAgreedToPrograms = await agrees(error.message, 'Allow every program that it starts?');
     if (!hasAgreedToPrograms) throw error;
     return withConsent(options, work);
   }

@@ -134,7 +134,7 @@ async function chooseStored(given: RawOptions, path: string): Promise<PlannedRun
     );
   }
   const stored = parseStoredPlan(readPlanFile(path));
-  useDotenv(dotenvOf(stored));
+  useDotenv(dotenvOf(stored), stored);
   const plan = restorePlan(stored, await openCatalogue(storedOptions(stored), true));
   refuseLonelyMachines(plan, textOption(given, 'join'));
   const { external, warnings } = externalServers(given);

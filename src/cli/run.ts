@@ -28,7 +28,10 @@ export async function prepareBenchmark(
   const plan = adjust(planned.plan);
   const warnings = [...planned.warnings, ...planned.unused];
   const reports = await chooseReports(args, true);
-  const opening = [...describePlan(plan), ...estimateLines(expectedTime([plan], searches === 'never'))];
+  const opening = [
+    ...describePlan(plan),
+    ...estimateLines(expectedTime([plan], searches === 'never' ? 'baseCases' : 'search')),
+  ];
   return {
     plan,
     locks: plan.strategies,

@@ -12,6 +12,7 @@ import { parseArguments } from './parse.js';
 import { prepareRun } from './run.js';
 import { prepareScorecard } from './scorecard.js';
 import { dryRunText, type PreparedCommand } from './step.js';
+import { withBackoff } from '../verify/virtual-time/virtual-runner.js';
 
 const commands = { run: prepareRun, compare: prepareComparison, scorecard: prepareScorecard };
 const adapter = join(root, 'docs/our-lock.mjs');
@@ -54,6 +55,11 @@ it('accepts a limit on a cost that names its adapter', async () => {
 const ownFirst: RetryPlan = { ...usualBackoff, onlyIfSingleAttempt: true };
 it.each<[string, string[], RetryPlan]>([
   ['an adapter', [adapter, '--env', 'REDIS_URL'], ownFirst],
+  [
+    'an adapter with retries in its name',
+    [`${adapter}@retries=2`, '--env', 'REDIS_URL'],
+    { ...usualBackoff, limit: 2 },
+  ],
   ['a built-in lock', ['single'], usualBackoff],
   ['an adapter with --retries', [adapter, '--env', 'REDIS_URL', '--retries', '2'], { ...usualBackoff, limit: 2 }],
 ])("%s gets the retries of an adapter's stored baseline", async (_, candidate, retry) => {
@@ -72,4 +78,13 @@ it.each([
   expect(dryRunText(step, {}, true)).toMatch(opening);
   for (const text of [dryRunText(step, {}, false), dryRunText(step, { format: 'json' }, true)])
     expect(JSON.parse(text)).toHaveProperty('seed');
+});
+
+it.each<[string, Partial<RetryPlan>]>([
+  ['single', usualBackoff],
+  ['single@retries=2', { ...usualBackoff, limit: 2 }],
+  ['single@retry=uniform:10ms-30ms', { kind: 'uniform' }],
+])('the test cases of %s keep the delays of a stored --story', async (lock, retry) => {
+  const { strategies } = (await prepared('run', lock)).plan as Plan;
+  expect(withBackoff(strategies[0]).retry).toMatchObject(retry);
 });

@@ -128,7 +128,9 @@ async function prepare(
     `seed ${sweep.seed}: ${first.strategies.map(({ label }) => label).join(', ')}`,
     description,
     ...replayLines(first.replay && { ...first.replay, ...(variesRate && { speed: 1 }) }),
-    ...estimateLines(found === null ? timeLeftOf(sweep.next(new Map()), searchesOf(args) === 'never') : null),
+    ...estimateLines(
+      found === null ? timeLeftOf(sweep.next(new Map()), searchesOf(args) === 'never' ? 'baseCases' : 'search') : null,
+    ),
   ];
   return {
     plan,

@@ -788,14 +788,14 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
   'allow-programs': {
     kind: 'boolean',
     default: false,
-    help: 'let your code start other programs while it loads, without asking for confirmation. lockbench cannot keep them from changing your files or servers',
+    help: 'let your code start other programs while it loads or in the calls of a load test, without asking for confirmation. lockbench cannot keep them from changing your files or servers',
     commands: [...testing, 'ci', 'worker'],
   },
   'allow-startup-writes': {
     kind: 'boolean',
     default: false,
-    help: 'let your code change or delete data on your own Redis or PostgreSQL while it loads',
-    commands: [...comparing, 'ci', 'worker'],
+    help: 'let your code change or delete data on your own Redis or PostgreSQL while it loads, in its first call and when it closes',
+    commands: [...testing, 'ci', 'worker'],
   },
   like: {
     kind: 'choice',

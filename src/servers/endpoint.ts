@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import type { Endpoint } from '../contract/index.js';
 import { rememberPassword } from '../base/passwords.js';
+import { rememberHost } from '../base/outside-data.js';
 
 /**
  * Address, user name and password of a server. Keep passwords in this type only: objects of other types may end up in
@@ -22,6 +23,10 @@ export interface NodeEndpoint extends Endpoint {
   readonly sharesSessions?: boolean;
   /** PostgreSQL table in which the lock `postgres-lease` stores its leases. Default: lockbench_lease */
   readonly leaseTable?: string;
+  /** On the user's PostgreSQL: the highest ID of a table when the run began. */
+  readonly lastRelationId?: number;
+  /** On the user's PostgreSQL: the connections that the tests of one adapter may take. Default: no limit */
+  readonly testConnections?: number;
   /**
    * The Redis sentinels that monitor this primary. Clients ask them for the current address, because a failover makes
    * another server the primary.
@@ -69,9 +74,10 @@ export function serverNameOption(host: string): { readonly servername?: string }
   return isIP(host) === 0 ? { servername: host } : {};
 }
 
-/** Makes lockbench mask the passwords of these servers in all output. */
+/** Makes lockbench mask the passwords of these servers in all output, and leave their hosts readable in errors. */
 export function rememberPasswords(endpoints: readonly NodeEndpoint[]): void {
-  for (const { password, sentinel } of endpoints) {
+  for (const { host, password, sentinel } of endpoints) {
+    rememberHost(host);
     rememberPassword(password);
     rememberPasswords(sentinel?.sentinels ?? []);
   }

@@ -17,7 +17,7 @@ import { backupVariable, currentBackupRun, type BackupRun } from './backups/back
 import { withDotenv } from './dotenv.js';
 import { loadLimitVariable } from './load-limit.js';
 import { loaderFlags } from './loader-flags.js';
-import { hideSecrets, knownPasswords, passwordsVariable, streamMasker } from '../base/passwords.js';
+import { hideSecrets, secretsForChild, streamMasker } from '../base/passwords.js';
 import { foundVariable } from '../base/python-packages.js';
 import { checkPipes } from '../base/system-errors.js';
 import { passWarningsTo, receiveWarning, type Warning } from './warnings.js';
@@ -124,7 +124,7 @@ export class Child<Sent, Received extends Message> {
         ...extraEnv,
         [backupVariable]: JSON.stringify(backups ?? currentBackupRun()),
         [parentVariable]: String(ownPid),
-        [passwordsVariable]: JSON.stringify(knownPasswords()),
+        ...secretsForChild(),
       },
       stdio: ['ignore', ...(quiet ? ([isApp ? 'pipe' : 'ignore', 'pipe'] as const) : [2, 2]), 'ipc', 'pipe'],
     });

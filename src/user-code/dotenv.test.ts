@@ -6,6 +6,8 @@ import { makeTempFolder, removeTempFolders } from '../cli/testing.js';
 import { codeHash } from './code-hash.js';
 import { dotenvNotes, useDotenv, withDotenv } from './dotenv.js';
 import { serverVariables } from './server-variables.js';
+import { shownError, shownName } from '../base/outside-data.js';
+import { threadOptionsOf } from '../measure/worker/start-workers.js';
 
 afterAll(removeTempFolders);
 afterEach(() => useDotenv(undefined));
@@ -60,5 +62,33 @@ it('makes a lock with other settings another version', () => {
 it.each([
   [() => 'no-such-file', /^--dotenv no-such-file: the file does not exist$/],
   [() => fileOf('{ "ttl": 5 }'), /sets no variable$/],
-  [() => fileOf('url: redis://a:secret@b?db=1'), /has another format$/],
 ])('refuses the file %#', (path, message) => expect(() => useDotenv(path())).toThrow(message));
+
+it('reads a file as the package dotenv does', () => {
+  useDotenv(fileOf('NOTE= \nRETRIES=50\nJSON="{"a":"b"}"\nLINES="one\n# two\n\nthree"'));
+  expect(withDotenv({})).toEqual({ NOTE: '', RETRIES: '50', JSON: '{"a":"b"}', LINES: 'one\n# two\n\nthree' });
+});
+
+it('masks each long value in errors and output, except durations and the names of the run', () => {
+  const values = {
+    SIGNING: 'madeupphrase',
+    SHORT: 'mine',
+    LOCK_TTL: '86400000',
+    WAIT: '30 seconds',
+    HOST: 'localhost',
+    PIN: '12345678',
+    SERVER: 'cache-one',
+  };
+  useDotenv(
+    fileOf(
+      Object.entries(values)
+        .map(([name, value]) => `${name}=${value}`)
+        .join('\n'),
+    ),
+    { redis: 'cache-one:6379' },
+  );
+  expect(hideSecrets(Object.values(values).join())).toBe('***,mine,86400000,30 seconds,localhost,***,cache-one');
+  expect([shownError('got madeupphrase'), shownName('madeupphrase:1')]).toEqual(['got ***', 'madeupphrase:1']);
+  const inherited = Object.values(threadOptionsOf({ strategy: { dotenv: '.env' } } as never).env ?? {});
+  expect(inherited.filter((value) => /^\[\[.*"madeupphrase"/.test(String(value)))).toHaveLength(1);
+});

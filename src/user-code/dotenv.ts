@@ -2,13 +2,13 @@
  * Holds the variables of `--dotenv FILE`. Only the threads and processes that run the user's code get them, so the file
  * cannot change where lockbench itself connects or what it starts.
  */
-import { rememberPassword } from '../base/passwords.js';
-import { secretsIn } from '../base/secret-variables.js';
+import { createRequire } from 'node:module';
+import { rememberPassword, rememberSetting } from '../base/passwords.js';
+import { mayBePrivate, secretsIn } from '../base/secret-variables.js';
 import { readSmallFile, whyUnreadable } from '../base/small-file.js';
 import { inWords } from '../base/words.js';
 import { LockbenchError } from '../contract/index.js';
 import { isReservedVariable } from '../rules/env-values.js';
-import { variablesInText } from './guard/given-addresses.js';
 
 /** `--env` may set these, because the user types each of its names. A file was written for another purpose. */
 const startsPrograms = /^(BENCH_|XDG_|GIT_|OPENSSL_|ESBUILD_|npm_config_|NPM_CONFIG_)|^(SHELL|SHELLOPTS|IFS|CC)$/;
@@ -18,12 +18,14 @@ export const isIgnoredVariable = (name: string): boolean => isReservedVariable(n
 let current: { readonly path?: string; readonly variables?: NodeJS.ProcessEnv } = {};
 let notes: readonly string[] = [];
 
+/** Reads a file's text as the user's app does. The package is loaded late, because most commands never need it. */
+export const parseDotenv = (text: string): Record<string, string> =>
+  (createRequire(import.meta.url)('dotenv') as typeof import('dotenv')).parse(text);
+
 function variablesIn(path: string): NodeJS.ProcessEnv {
   try {
-    const variables = variablesInText(readSmallFile(path));
+    const variables = parseDotenv(readSmallFile(path));
     if (Object.keys(variables).length === 0) throw new Error('the file sets no variable');
-    // A name that is not plain comes from another format, and may contain a secret.
-    if (Object.keys(variables).some((name) => !/^[\w.-]+$/.test(name))) throw new Error('the file has another format');
     return variables;
   } catch (cause) {
     const message = `--dotenv ${path}: ${whyUnreadable(cause)}`;
@@ -33,10 +35,16 @@ function variablesIn(path: string): NodeJS.ProcessEnv {
   }
 }
 
-/** Chooses the file for the user's code from now on, or none. It is read once, because it may be a pipe. */
-export function useDotenv(path: string | undefined): void {
+/**
+ * Chooses the file for the user's code from now on, or none. It is read once, because it may be a pipe.
+ * @param options The settings of the run. The names and addresses in them stay readable.
+ */
+export function useDotenv(path: string | undefined, options: object = {}): void {
   if (path !== current.path) current = path === undefined ? {} : { path, variables: variablesIn(path) };
   secretsIn(current.variables ?? {}).forEach(rememberPassword);
+  const ownTexts = `${JSON.stringify(options)} ${process.cwd()}`;
+  for (const [name, value = ''] of Object.entries(current.variables ?? {}))
+    if (mayBePrivate(name, value) && !ownTexts.includes(value)) rememberSetting(value);
   const ignored = Object.keys(current.variables ?? {}).filter(isIgnoredVariable);
   const referring = Object.entries(current.variables ?? {}).flatMap(([name, value = '']) =>
     /\$\{\w/.test(value) ? name : [],

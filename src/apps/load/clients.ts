@@ -5,7 +5,7 @@
 import { subscribe } from 'node:diagnostics_channel';
 import { ClientRequest, Server, type IncomingMessage } from 'node:http';
 import { createRequire } from 'node:module';
-import { pathToFileURL } from 'node:url';
+import { queryOfPostgresJs } from '../../user-code/client-commands.js';
 import type { Locks, OnReply } from './locks.js';
 import type { StatementTimes } from './statement-times.js';
 import { currentCall, part, type Stopwatch } from './stopwatch.js';
@@ -211,12 +211,13 @@ export async function watchClients(
   // A pool passes a statement to its client later, on a stack without the app's line or with that of another call.
   for (const Pool of loaded('pg-pool', 'index.js', null, 'query'))
     wrap(Pool.prototype, 'query', (_, [query], go) => located(sqlOf(query), go));
-  const imported = await queriesOfPostgresJs(require);
-  if (imported === null) unfit.add('postgres');
+  const imported: Foreign = await queryOfPostgresJs(require);
+  const fits = imported !== null && 'handle' in imported.prototype;
+  if (imported !== null && !fits) unfit.add('postgres');
   const isRequired = Object.keys(require.cache).some((path) => path.includes('/node_modules/postgres/cjs/'));
   for (const Query of [
     ...(isRequired ? loaded('postgres', 'cjs/src/query.js', 'Query', 'handle') : []),
-    ...(imported ?? []),
+    ...(fits ? [imported] : []),
   ]) {
     const textOf = ({ strings }: { strings: string[] }): string =>
       strings.reduce((text, next, at) => `${text}$${at}${next}`);
@@ -291,16 +292,4 @@ function watchTransactions(waitFor: (call: Stopwatch) => () => void): void {
       Object.defineProperty(transaction, name, { get: () => value, set });
     }
   });
-}
-
-/** The ES module of postgres.js is not in the cache of `require`. Returns null if its version does not fit. */
-async function queriesOfPostgresJs(require: NodeJS.Require): Promise<Foreign[] | null> {
-  try {
-    const path = require.resolve('postgres').replace(/(cjs\/)?src\/index\.js$/, 'src/query.js');
-    const { Query } = await import(pathToFileURL(path).href);
-    return 'handle' in Query.prototype ? [Query] : null;
-  } catch (error) {
-    // This code means that the app does not have the package.
-    return (error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND' ? [] : null;
-  }
 }

@@ -19,6 +19,7 @@ import { shownError } from '../../base/outside-data.js';
 import { runAs } from '../../user-code/guard/actor.js';
 import { stoppedText } from '../../user-code/guard/background-work.js';
 import type { EndedCall, ResultSample, SampledCalls } from './results.js';
+import { requireConsentInCalls } from '../../user-code/guard/program-consent.js';
 
 export interface CallCounts {
   readonly share: number;
@@ -127,6 +128,7 @@ export class CallsSession implements LockSession, CallMix {
   static async open(setup: SessionSetup): Promise<CallsSession> {
     let startedMs = Infinity;
     let clients: Awaited<ReturnType<typeof watchClients>> | null = null;
+    requireConsentInCalls();
     const file = await loadApp(
       setup.app,
       (error, address) => {

@@ -24,6 +24,8 @@ export interface CatalogRow extends ObjectName {
   readonly isVolatile?: boolean;
   /** The code of a function. */
   readonly source?: string | null;
+  /** True for a table that was created after the run began. Default: false */
+  readonly isOfRun?: boolean;
 }
 
 /** Functions of PostgreSQL and its extensions that are volatile only because each call has another result. */
@@ -73,6 +75,9 @@ const catalogQuery = `
   ) AS functions (schema_id, name, volatility, source, types, optional, is_variadic)
   JOIN pg_namespace ON pg_namespace.oid = schema_id`;
 
+const createdQuery = `SELECT nspname || '.' || relname AS name
+  FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid > $1::oid`;
+
 const connectLimitMs = 10_000;
 
 export async function readExistingObjects(endpoint: NodeEndpoint): Promise<ExistingObjects> {
@@ -83,7 +88,10 @@ export async function readExistingObjects(endpoint: NodeEndpoint): Promise<Exist
       `SELECT current_user AS user, current_setting('search_path') AS path`,
     );
     const [{ user, path }] = session.rows;
-    return new ExistingObjects(rows, user, identifiersIn(path));
+    const created = await client.query<{ name: string }>(createdQuery, [endpoint.lastRelationId ?? null]);
+    const ofRun = new Set(created.rows.map(({ name }) => name));
+    const marked = rows.map((row) => (ofRun.has(`${row.schema}.${row.name}`) ? { ...row, isOfRun: true } : row));
+    return new ExistingObjects(marked, user, identifiersIn(path));
   } catch (error) {
     throw unreachable(endpoint, (error as Error).message);
   } finally {

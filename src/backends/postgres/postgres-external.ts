@@ -12,6 +12,7 @@ import { postgresAdminCommands } from './postgres-admin-commands.js';
 import { closeConnection, openConnection, query, unreachable, usesTls } from './postgres-connection.js';
 import { chooseLeaseTable } from './postgres-lease-table.js';
 import { maxSessions } from './connection-limits.js';
+import { sum } from '../../base/sum.js';
 
 /** Timeout for connecting and for each query. Long, because PostgreSQL starts a process for each connection. */
 const limitMs = 5_000;
@@ -27,10 +28,36 @@ const exchange = `SELECT current_setting('lockbench.client', true), set_config('
 
 /** Inspects a user's PostgreSQL server. Returns the endpoint, with `sharesSessions` and `leaseTable` set if needed. */
 export async function inspectPostgres(given: NodeEndpoint, settings: ServerSettings): Promise<NodeEndpoint> {
-  const endpoint = await withPooling(await withTlsChosen(given), settings);
+  const endpoint = await withPooling(await withState(await withTlsChosen(given), settings), settings);
   if (settings.clients?.strategies.some(({ name }) => name === 'postgres-lease') !== true) return endpoint;
   const admin = await postgresAdminCommands.openAdmin(endpoint, limitMs);
   return { ...endpoint, leaseTable: await chooseLeaseTable(admin, settings).finally(() => admin.close()) };
+}
+
+/** The share of the free connections that lockbench's own tests may take. */
+const testedShare = 0.25;
+
+/** Returns the highest ID of a table, and the fewest free connections of the server, the role and the database. */
+const stateQuery = `WITH sessions AS (SELECT * FROM pg_stat_activity WHERE datid IS NOT NULL AND pid <> pg_backend_pid())
+  SELECT (SELECT max(oid)::text FROM pg_class), least(
+    current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int - (SELECT count(*) FROM sessions),
+    (SELECT nullif(rolconnlimit, -1) FROM pg_roles WHERE rolname = session_user) - (SELECT count(*) FROM sessions WHERE usename = session_user),
+    (SELECT nullif(datconnlimit, -1) FROM pg_database WHERE datname = current_database()) - (SELECT count(*) FROM sessions WHERE datname = current_database())
+  )::text`;
+
+/** Adds what the server had before the run. The adapters of a run are tested together, so they share the connections. */
+async function withState(endpoint: NodeEndpoint, { clients }: ServerSettings): Promise<NodeEndpoint> {
+  const adapters = clients?.strategies.filter(({ backend, env }) => backend === 'postgres' && env !== undefined) ?? [];
+  const client = await openConnection(endpoint, limitMs, 'lockbench');
+  try {
+    const [[lastId, free]] = (await query<readonly [string, string]>(client, stateQuery, [], limitMs)).rows;
+    const testConnections = Math.floor((testedShare * Number(free)) / Math.max(1, adapters.length));
+    return { ...endpoint, lastRelationId: Number(lastId), testConnections };
+  } catch (error) {
+    throw unreachable(endpoint, (error as Error).message);
+  } finally {
+    closeConnection(client);
+  }
 }
 
 /** Turns TLS off if the server does not offer it. Otherwise, each client of the benchmark would connect twice. */
@@ -49,7 +76,10 @@ async function withTlsChosen(endpoint: NodeEndpoint): Promise<NodeEndpoint> {
 async function withPooling(endpoint: NodeEndpoint, { clients }: ServerSettings): Promise<NodeEndpoint> {
   const { strategies = [], workers = 0, contenders = 0 } = clients ?? {};
   const locks = strategies.filter(({ backend }) => backend === 'postgres');
-  const connections = locks.length * workers * Math.min(contenders, maxSessions) + 1;
+  // An adapter has a pool of its own, so it needs only the connections that show a pooler.
+  const clientsOf = ({ env }: Lock): number =>
+    Math.min(workers * Math.min(contenders, maxSessions), env === undefined ? Infinity : clientsToRepeat);
+  const connections = sum(locks, clientsOf) + 1;
   // First sets a session variable on a single connection and disconnects. If later connections see the variable, a
   // pooler reuses sessions without resetting them.
   const hasOldSetting = await openTogether(endpoint, 1, locks);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { loadSqlParser } from '../../base/sql/parse-sql.js';
 import { ExistingObjects, type CatalogRow } from './existing-objects.js';
-import { startupCheck } from './startup-statements.js';
+import { openSqlChecks, startupCheck } from './startup-statements.js';
 
 await loadSqlParser();
 
@@ -50,4 +50,34 @@ it('remembers what earlier requests have created', () => {
   const check = newCheck();
   expect(check('CREATE VIEW v AS TABLE locks')).toBeNull();
   expect(check('DELETE FROM v')).toContain('the view v');
+});
+
+const alone = await openSqlChecks();
+
+it.each([
+  ['SELECT version(), count(*) FROM users', true],
+  ['CREATE TABLE IF NOT EXISTS locks (name text); CREATE INDEX IF NOT EXISTS i ON locks (name)', true],
+  ['EXPLAIN DELETE FROM users', true],
+  ['EXPLAIN ANALYZE SELECT 1', true],
+  ['EXPLAIN (ANALYZE) DELETE FROM users', false],
+  ['DELETE FROM users WHERE id = 1', false],
+  ['DROP SCHEMA public CASCADE', false],
+  ['SELECT clean_up()', false],
+])('without a login, loading may send %s: %s', (sql, isHarmless) => {
+  expect(alone.whyHarmful(sql) === null).toBe(isHarmless);
+});
+
+it.each([
+  ['DELETE FROM locks', true],
+  ['DELETE FROM locks WHERE 1 = 1', true],
+  ['WITH gone AS (DELETE FROM app.locks RETURNING 1) SELECT count(*) FROM gone', true],
+  ['SELECT 1; TRUNCATE locks', true],
+  ['DROP TABLE IF EXISTS locks', true],
+  ['DROP SCHEMA public CASCADE', true],
+  ['DROP DATABASE app', true],
+  ['DELETE FROM locks WHERE ends_at < now()', false],
+  ['UPDATE counters SET n = n + 1', false],
+  ['DROP FUNCTION IF EXISTS acquire', false],
+])('a first call clears data with %s: %s', (sql, clears) => {
+  expect(alone.whyClears(sql) !== null).toBe(clears);
 });

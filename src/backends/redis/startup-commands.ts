@@ -1,4 +1,4 @@
-/** The allow-list for Redis commands that the user's code sends to the user's own server while it loads. */
+/** The rules for Redis commands that the startup and shutdown code of the user's app sends to the user's own server. */
 import type { Command } from '../shared/conversation.js';
 
 const anyOf = (...lists: string[]): RegExp => new RegExp(`^(${lists.join(' ').replaceAll(' ', '|')})$`, 'i');
@@ -9,6 +9,7 @@ const harmless = anyOf(
   'M?GET GET(RANGE|BIT) H?STRLEN BIT(COUNT|POS) PFCOUNT H(M?GET|GETALL|EXISTS|KEYS|VALS|LEN) L(INDEX|LEN|POS|RANGE)',
   '[SZ](CARD|RANDMEMBER|DIFF|INTER|UNION) SM?ISMEMBER SMEMBERS Z(LEX)?COUNT ZM?SCORE Z(REV)?(RANK|RANGE(BYSCORE|BYLEX)?)',
   'X(INFO|LEN|PENDING|READ|(REV)?RANGE) JSON\\.M?GET',
+  'GEO(POS|DIST|HASH|SEARCH) DIGEST LCS RANDOMKEY HRANDFIELD [SZ]INTERCARD LASTSAVE',
 );
 
 const harmlessWithSubcommand = anyOf(
@@ -38,4 +39,30 @@ export function whyHarmful(command: Command, isOfRun: (key: string) => boolean):
     return null;
   const keys = changedKeys(command);
   return keys.length > 0 && keys.every(isOfRun) ? null : 'could change data that does not belong to this run';
+}
+
+const wipingScript = [/\bcall\s*\(\s*["'](keys|scan)["']/i, /\bcall\s*\(\s*["'](del|unlink)["']/i];
+
+/** Finds the commands that clear other people's data. A lock may hash its names, so an unknown key alone proves nothing. */
+export class ClearingCommands {
+  /** The replies since the code has first listed keys. Null until then. */
+  #listed: string | null = null;
+
+  constructor(private readonly isOfRun: (key: string) => boolean) {}
+
+  received(bytes: string): void {
+    if (this.#listed !== null) this.#listed += bytes;
+  }
+
+  /** Returns why a command must not be sent, as the end of a sentence about it. Null if it may be sent. */
+  whyRefused(command: Command): string | null {
+    const [name = '', script = ''] = command;
+    if (/^(KEYS|SCAN)$/i.test(name)) this.#listed ??= '';
+    if (/^FLUSH(DB|ALL)$/i.test(name)) return 'would delete all keys';
+    if (/^EVAL$/i.test(name) && wipingScript.every((part) => part.test(script)) && !command.some(this.isOfRun))
+      return 'would search for keys and delete them';
+    const isListed = (key: string): boolean => this.#listed?.includes(`$${key.length}\r\n${key}\r\n`) === true;
+    const isOthers = changedKeys(command).some((key) => isListed(key) && !this.isOfRun(key));
+    return isOthers ? 'would delete or change a key that KEYS or SCAN has found, and that is not of this run' : null;
+  }
 }

@@ -1,5 +1,5 @@
 /** Checks that each process which loads a user's lock guards the user's own server. */
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { StrategyPlan } from '../../contract/index.js';
@@ -14,6 +14,7 @@ import { withConsent } from '../consent.js';
 import { parseArguments } from '../parse.js';
 import { bench } from '../testing.js';
 import { setUpOwnRedis, short, topology } from './startup-writes.testing.js';
+import { summaryOfRun } from '../../reports/benchmark/answer.js';
 
 const { admin, endpoints, room, file, onOwnRedis } = await setUpOwnRedis();
 
@@ -26,6 +27,33 @@ it('stops a benchmark whose startup code deletes a key', async () => {
   const refused = await bench([file, ...onOwnRedis, ...short], { room }).ended;
   expect([refused.code, await admin.call('GET', 'lock:payout')], refused.err).toEqual([2, '1']);
   expect(refused.err).toMatch(/clears\.mjs:3: `DEL lock:payout` [^]*import only the lock[^]*--allow-startup-writes/);
+});
+
+const lockWith = (more: string): string => `import Redis from 'ioredis';
+  const redis = new Redis(process.env.REDIS_URL, { commandTimeout: 1000 }).on('error', () => {});
+  const clear = () => redis.keys('lock:*').then((keys) => keys.length > 0 && redis.del(keys));
+  let cleared;
+  const acquire = async (key, ttlMs, token = crypto.randomUUID()) => (await redis.set(key, token, 'PX', ttlMs, 'NX')) && { key, token };
+  const release = ({ key, token }) => redis.eval("return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])", 1, key, token);
+  export default { acquire, release, ${more} };`;
+
+it.each([
+  ['first call', 'acquire: async (key, ttlMs) => (await (cleared ??= clear()), acquire(key, ttlMs))'],
+  ['close()', 'close: clear'],
+])('stops a benchmark whose %s deletes the keys that it finds', async (name, more) => {
+  const { code, err } = await bench([write(`${name[0]}.mjs`, lockWith(more)), ...onOwnRedis, ...short], { room }).ended;
+  expect([code, await admin.call('GET', 'lock:payout')], err).toEqual([2, '1']);
+  expect(err).toContain('`DEL lock:payout` would delete');
+});
+
+it('stops a program in a call of a load test', async () => {
+  const upload = write('upload', 'keep');
+  const app = `import { execFileSync } from 'node:child_process';
+    export default { setup() {}, calls: { sweep: () => void execFileSync('rm', [${JSON.stringify(upload)}]) } };`;
+  const words = [write('sweep.calls.mjs', app), '--env', 'REDIS_URL', '--rate', '20', '-d', '300ms', '--workers', '1'];
+  const { code, err } = await bench(words, { room }).ended;
+  expect([code, existsSync(upload)], err).toEqual([2, true]);
+  expect(err).toMatch(/in a call, your code starts the program `rm [^]*--allow-programs/);
 });
 
 it('stops a comparison', { tags: ['long'] }, async () => {
@@ -90,4 +118,12 @@ it('says so for etcd, but not for a built-in lock', async () => {
   await warnIfUnguarded({ label: 'etcd', file: null, backend: 'etcd', topology });
   await warnIfUnguarded({ label: 'ours', file: 'ours.mjs', backend: 'etcd', topology });
   expect(said.mock.calls).toEqual([[expect.stringMatching(/^ours: .* because it uses etcd\n/)]]);
+});
+
+it('says first that a load ran out of connections', () => {
+  const kinds = [
+    { count: 9, source: 'thrown', during: 'acquire', message: 'error: sorry, too many clients already' } as const,
+  ];
+  const [first] = summaryOfRun(result([runOf('ours', { errorTable: { kinds, otherCount: 0 } })])).answer;
+  expect(first).toMatch(/^ours: this load ran out of PostgreSQL connections/);
 });

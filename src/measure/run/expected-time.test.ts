@@ -21,7 +21,7 @@ it.each<[string, RawOptions, number[]]>([
 
 it('includes the simulation of an adapter once for a whole sweep', () => {
   const plan = { ...planOf(), strategies: [{ ...planOf().strategies[0], file: 'lock.mjs', env: [] }] };
-  const [first, later] = [false, true].map((isSearched) => expectedTime([plan, plan], isSearched)!);
+  const [first, later] = [false, true].map((isSearched) => expectedTime([plan, plan], isSearched ? 'none' : 'search')!);
   expect([first[0] - later[0], first[1] - later[1]]).toEqual([3000, 30_000]);
 });
 

@@ -15,6 +15,8 @@ export interface RunPart {
   readonly each: TimeRange;
 }
 
+export type LockTestsLeft = 'search' | 'baseCases' | 'none';
+
 /** Time to start and stop the clients of one window. */
 const switchTime: TimeRange = [40, 100];
 
@@ -65,15 +67,15 @@ export function partsOf(plan: Plan): readonly RunPart[] {
 
 /**
  * Returns the time for running these plans one after another. Null if their length depends on what they measure.
- * @param isSearched True if the bug search of the user's locks has already run.
+ * @param tests The tests of the user's locks that are still to run.
  */
-export function expectedTime(plans: readonly Plan[], isSearched = false): TimeRange | null {
+export function expectedTime(plans: readonly Plan[], tests: LockTestsLeft = 'search'): TimeRange | null {
   if (plans.length === 0 || plans.some(({ operations, abortOnFail }) => operations !== null || abortOnFail))
     return null;
-  const searches = isSearched ? [] : plans[0].strategies.map(lockTestTime);
+  const searches = tests === 'none' ? [] : plans[0].strategies.map((lock) => lockTestTime(lock, tests));
   // The searches can run concurrently, but they share the cores.
   const search: TimeRange = [Math.max(0, ...searches.map(([leastMs]) => leastMs)), sumOfRanges(searches)[1]];
-  const appTests = repeated(appTestTime, plans[0].comparesApps && !isSearched ? plans[0].strategies.length : 0);
+  const appTests = repeated(appTestTime, plans[0].comparesApps && tests === 'search' ? plans[0].strategies.length : 0);
   const parts = plans.flatMap((plan) => partsOf({ ...plan, strategies: runsOfPlan(plan) }));
   return sumOfRanges([search, appTests, ...parts.map(({ each, count }) => repeated(each, count))]);
 }

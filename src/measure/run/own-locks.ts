@@ -57,6 +57,7 @@ export async function testOwnLocks(
         hasGrowth: searches !== 'later' && countsGrowth(plan, strategy, searches === true),
         isUnsearched: searches !== true,
         onPhase: (text) => observer.phase(`${label}: ${text}${hint}`),
+        onNote: (text) => observer.note(`${label}: ${text}`),
       });
       const test: LockTest = searches === 'never' ? { ...found, isSearchSkipped: true } : found;
       for (const text of test.findings.map(serverUseText)) if (text !== null) observer.note(`${label}: ${text}`);

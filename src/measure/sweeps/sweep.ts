@@ -8,7 +8,7 @@ import { seededRandom, shuffled } from '../../base/random.js';
 import { variableOf } from '../../rules/env-values.js';
 import { RunStore } from '../record/run-folder.js';
 import { runBenchmark, testAdapters, type BenchmarkOptions, type RunOptions } from '../run/benchmark.js';
-import { expectedTime } from '../run/expected-time.js';
+import { expectedTime, type LockTestsLeft } from '../run/expected-time.js';
 import { searchLock } from '../run/own-locks.js';
 import { Batches, type SweepTools } from './batch.js';
 import { whileInUse } from './in-use.js';
@@ -107,8 +107,8 @@ export function allRuns(
  * Returns the time for a step and all later ones. Null if it is unknown.
  * @param isSearched True if the bug search of the user's locks has already run.
  */
-export function timeLeftOf(step: SweepStep | null, isSearched = false): TimeRange | null {
-  return expectedTime(withoutSharedRounds(step?.open?.map(({ plan }) => plan) ?? []), isSearched);
+export function timeLeftOf(step: SweepStep | null, tests: LockTestsLeft = 'search'): TimeRange | null {
+  return expectedTime(withoutSharedRounds(step?.open?.map(({ plan }) => plan) ?? []), tests);
 }
 
 /**
@@ -180,7 +180,7 @@ export async function runSweep(
         title: batch.length > 1 ? 'at the same time, each on its own servers' : settingsText(step.settings),
         size: batch.length,
         total: later === null ? null : finished.size + 1 + later,
-        timeLeft: timeLeftOf(step, finished.size > 0 || asked === 'never'),
+        timeLeft: timeLeftOf(step, finished.size > 0 || asked === 'never' ? 'none' : 'search'),
         async run(runObserver) {
           await batches.testAdapters(open, { ...runObserver, phase: observer.phase });
           return batches.measure(batch, runObserver);

@@ -30,7 +30,7 @@ it('groups errors by operation, line and message, without keys and passwords', (
 
 it('keeps 50 kinds, and counts the rest', () => {
   const log = new ErrorLog('');
-  for (let kind = 1; kind <= 60; kind += 1) log.thrown('acquire', 'x'.repeat(kind));
+  for (let kind = 1; kind <= 60; kind += 1) log.thrown('acquire', 'x '.repeat(kind));
   log.thrown('acquire', 'x');
   const { kinds, otherCount } = errorTableOf([log.table(), log.table()], single);
   expect([kinds.length, kinds[0].count, otherCount]).toEqual([50, 4, 20]);

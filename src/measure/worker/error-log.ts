@@ -19,8 +19,8 @@ export class ErrorLog {
   readonly #logLines = new ErrorKinds();
   readonly #render: Render;
 
-  constructor(keyPrefix: string) {
-    this.#render = benchmarkRenderer(keyPrefix);
+  constructor(keyPrefix: string, durationsMs: readonly number[] = []) {
+    this.#render = benchmarkRenderer(keyPrefix, durationsMs);
   }
 
   thrown(during: string | null, error: unknown, source: 'thrown' | 'unhandled' = 'thrown'): void {

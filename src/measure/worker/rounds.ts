@@ -1,7 +1,9 @@
 import { guardConnections } from '../../backends/other-servers.js';
-import { guardStartup } from '../../backends/startup-writes.js';
+import { guardStartup, type StartupGuard } from '../../backends/startup-writes.js';
 import { interceptWallClock } from '../../base/client-clock.js';
-import { LockbenchError } from '../../contract/index.js';
+import { noCancel } from '../../base/cancel.js';
+import { backgroundDelay } from '../../base/clock.js';
+import { LockbenchError, type AdapterSession } from '../../contract/index.js';
 import { loadPlugin, loadStrategy } from '../../user-code/plugins.js';
 import { loadBackend } from '../../backends/open-client.js';
 import { shortenClientWarnings } from './client-warnings.js';
@@ -11,12 +13,15 @@ import type { Port, WorkerPlugins, ToWorker, WorkerTask } from './protocol.js';
 import { WorkerRound } from './work.js';
 import { rememberPasswords } from '../../servers/endpoint.js';
 
+const firstCallLimitMs = 5000;
+
 export class RoundRunner {
   #connecting: Promise<Connection> | null = null;
   #connection: Connection | null = null;
   #work: WorkerRound | null = null;
   readonly #waiting = new Set<Contender>();
   #task: WorkerTask | null = null;
+  #startup: StartupGuard | null = null;
 
   constructor(
     private readonly onError: (error: unknown) => void,
@@ -60,12 +65,14 @@ export class RoundRunner {
       throw error;
     });
     this.#connection = connection;
+    if (this.#startup !== null) await callOnce(connection.session, task).then(() => this.#startup?.afterFirstCall());
     return connection;
   }
 
   async #guard({ plan, strategy, endpoints }: WorkerTask): Promise<void> {
     const isExternal = plan.external[strategy.backend] !== undefined;
-    if (isExternal) await guardStartup({ lock: strategy, endpoints, keyPrefix: plan.keyPrefix, refuse: this.onError });
+    const { keyPrefix } = plan;
+    this.#startup = await guardStartup({ lock: strategy, endpoints, isExternal, keyPrefix, refuse: this.onError });
     guardConnections({
       lock: strategy,
       topology: strategy.topology,
@@ -79,9 +86,21 @@ export class RoundRunner {
   }
 
   async #end(): Promise<void> {
+    this.#startup?.beforeClose();
     await this.#connecting?.then((connection) => connection.close()).catch(() => {});
     this.endWorker();
   }
+}
+
+/** Makes the lock's first call, which often sets the lock up, before any timing. The rounds report its errors. */
+async function callOnce(session: AdapterSession, { plan, index }: WorkerTask): Promise<void> {
+  const { keyPrefix, ttlMs, givenTtlMs } = plan;
+  const request = { ttlMs, waitMs: 0, cancel: noCancel, ...(givenTtlMs !== undefined && { givenTtlMs }) };
+  const call = async (): Promise<void> => {
+    const outcome = await session.acquire(`${keyPrefix}first-call-${index}`, request);
+    if (outcome.kind === 'granted') await session.release(outcome.grant);
+  };
+  await Promise.race([call().catch(() => {}), backgroundDelay(firstCallLimitMs)]);
 }
 
 export async function preloadPlugins({ strategy, load, workload }: WorkerPlugins): Promise<void> {

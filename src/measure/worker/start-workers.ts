@@ -4,7 +4,7 @@
  */
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { withBackupsInThread } from '../../user-code/backups/backup-run.js';
-import { hideSecrets } from '../../base/passwords.js';
+import { secretsForChild } from '../../base/passwords.js';
 import type { Plan } from '../../contract/index.js';
 import { Child, semiSpaceMb } from '../../user-code/child-process.js';
 import { withDotenv } from '../../user-code/dotenv.js';
@@ -13,6 +13,8 @@ import { FrameSink } from '../record/frame.js';
 import { controlOf, workerColumns } from '../record/shared.js';
 import type { WorkerPlugins, FromWorker, ProcessTask, ToWorker, WorkerTask } from './protocol.js';
 import { logWriter } from './lock-log.js';
+import { fromErrorData } from '../../contract/errors.js';
+import { shownError } from '../../base/outside-data.js';
 
 /** Time for a worker to close its connections and to end. After that, the worker is killed. */
 const endLimitMs = 1500;
@@ -52,7 +54,7 @@ export function threadOptionsOf(plugins: WorkerPlugins): WorkerOptions {
     // semi-space.
     resourceLimits: { maxYoungGenerationSizeMb: 3 * semiSpaceMb },
     stdout: true,
-    ...(plugins.strategy.dotenv !== undefined && { env: withDotenv() }),
+    ...(plugins.strategy.dotenv !== undefined && { env: { ...withDotenv(), ...secretsForChild() } }),
   };
 }
 
@@ -63,7 +65,7 @@ function startThread(plugins: WorkerPlugins): StartedWorker {
   // because it would add listeners to process.stderr for each worker.
   worker.stdout.on('data', (bytes: Buffer) => process.stderr.write(bytes));
   const ended = new Promise<string>((resolve) => {
-    worker.on('error', (error: Error) => resolve(hideSecrets(`${error.name}: ${error.message}`)));
+    worker.on('error', (error: Error) => resolve(shownError(`${error.name}: ${error.message}`)));
     worker.on('exit', (code) => resolve(`the thread ended with exit code ${code}`));
   });
   const kill = async (): Promise<void> => {
@@ -74,7 +76,7 @@ function startThread(plugins: WorkerPlugins): StartedWorker {
   worker.on('message', (message: FromWorker) => receive(message));
   return {
     kill,
-    end: () => endWorker(tell, ended, kill),
+    end: () => endWorker(tell, (listener) => (receive = listener), ended, kill),
     assignTask(task, events) {
       receive = (message) => events.onMessage(message);
       void ended.then((reason) => events.onEnd(reason));
@@ -116,7 +118,13 @@ function startProcess(
   const kill = (): Promise<void> => child.kill();
   return {
     kill,
-    end: () => endWorker((message) => child.send(message), child.ended, kill),
+    end: () =>
+      endWorker(
+        (message) => child.send(message),
+        (listener) => (receive = listener),
+        child.ended,
+        kill,
+      ),
     assignTask({ shared, ...task }, events) {
       const counters = new FrameSink(workerColumns(shared.workers[task.index]), controlOf(shared));
       receive = (message) => {
@@ -136,16 +144,23 @@ function startProcess(
 
 /**
  * Asks a worker to end, and kills it after a time limit. Otherwise, a faulty lock strategy could keep the worker
- * running forever.
+ * running forever. Rejects if lockbench has refused a command of the lock's `close()`.
  */
 async function endWorker(
   tell: (message: { readonly kind: 'end' }) => void,
+  listen: (listener: (message: FromWorker) => void) => void,
   ended: Promise<unknown>,
   kill: () => Promise<void>,
 ): Promise<void> {
+  const refusals: Error[] = [];
+  listen((message) => {
+    if (message.kind === 'failed' && message.error.code === 'STARTUP_WRITE')
+      refusals.push(fromErrorData(message.error));
+  });
   tell({ kind: 'end' });
   await Promise.race([ended, backgroundDelay(endLimitMs)]);
   await kill();
+  if (refusals.length > 0) throw refusals[0];
 }
 
 /**

@@ -106,7 +106,7 @@ export async function openWorkerContext(
   const isEveryJobTooLong = jobMsAt(plan, 0) >= ttlMs + renewedMs;
   const mayStop = plan.holder === 'guarded' || (plan.holder === 'auto' && !isEveryJobTooLong);
   marking.secret = task.markSecret ?? marking.secret;
-  currentErrors.log = new ErrorLog(plan.keyPrefix);
+  currentErrors.log = new ErrorLog(plan.keyPrefix, [givenTtlMs ?? ttlMs, waitMs]);
   // List the fields explicitly, because objects that are created with the spread syntax (`...`) can be slower in V8.
   return {
     plan,

@@ -63,6 +63,7 @@ export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare
   );
   const others = runs.filter((run) => !stuck.includes(run));
   const answer = [
+    ...runs.flatMap(connectionsAnswer),
     ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
     ...troubleAnswer(stuck),
     ...sentencesOf(
@@ -144,6 +145,18 @@ export function partialText({ endedEarly, exitCode, runs }: Result): string {
 
 export function partialAnswer(result: Result): readonly string[] {
   return result.partial ? [`The results are incomplete: ${partialText(result)}.`] : [];
+}
+
+/** The messages with which PostgreSQL and PgBouncer refuse a further connection. */
+const noConnection = /too many (clients|connections)|remaining connection slots|no more connections allowed/;
+
+/** Says that the load took all connections. That also locks out the other users of the server. */
+function connectionsAnswer({ strategy, errorTable }: RunResult): readonly string[] {
+  const kind = errorTable.kinds.find(({ message }) => noConnection.test(message));
+  if (kind === undefined) return [];
+  return [
+    `${strategy}: this load ran out of PostgreSQL connections, so other clients of that server may have been refused too. Use fewer --clients or --workers, or a smaller pool.`,
+  ];
 }
 
 function growthAnswer({ strategy, lockTest }: RunResult): readonly string[] {

@@ -126,8 +126,10 @@ export function isStarting(): boolean {
 /** Returns whether the running code follows from loading the user's file, and serves no call. */
 export const isLoading = (): boolean => currentWork()?.origin.isLoading === true && app?.isInCall() !== true;
 
+export const isTimerOfLoading = (): boolean => currentWork()?.isOfLoading === true;
+
 /** Returns whether the running code follows from loading the user's file, also through timers. */
-export const followsLoading = (): boolean => isLoading() || currentWork()?.isOfLoading === true;
+export const followsLoading = (): boolean => isLoading() || isTimerOfLoading();
 
 /** V8 adds the functions that await the running code to its stack. */
 const isCalledByLockbench = (stack: Error): boolean => ownFilesIn(stack).some((file) => !interceptors.test(file));
@@ -160,7 +162,9 @@ export function currentActor(): Actor {
  */
 export function isInBackgroundTimer(isTelemetryLike: boolean): boolean {
   const work = currentWork();
-  if (work !== undefined) return work.isTimer === true;
+  // A loop that sleeps between its requests keeps the context of the loading that has started it.
+  const isLoop = isTelemetryLike && work?.origin.isLoading === true && !isRunning(work);
+  if (work !== undefined) return work.isTimer === true || isLoop;
   return (isTelemetryLike || '_onTimeout' in executionAsyncResource()) && !isCalledByLockbench(stackHere(deepStack));
 }
 

@@ -88,10 +88,12 @@ export function smallText(path: string): string {
 }
 
 /** Node takes an indented comment for a variable, and does not end a line at a lone CR. */
-export const variablesInText = (text: string): Variables =>
-  parseEnv(text.replace(/\r\n?/g, '\n').replace(/^\s*(#.*\n)?/gm, ''));
-
-export const variablesInFile = (path: string): Variables => variablesInText(smallText(path));
+export const variablesInFile = (path: string): Variables =>
+  parseEnv(
+    smallText(path)
+      .replace(/\r\n?/g, '\n')
+      .replace(/^[ \t]+(?=#)/gm, ''),
+  );
 
 /** Returns the files of variables that tools load by themselves. Templates such as `.env.example` are not among them. */
 export function envFilesIn(folder: string): readonly string[] {

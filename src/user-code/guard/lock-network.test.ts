@@ -128,3 +128,12 @@ it.each([
   const { said } = await new Project().run(app, { before });
   expect([said, announced.connections, other.connections]).toEqual([['OTHER_SERVER'], Number(follows), 0]);
 });
+
+it('takes an HTTP request from a loop that loading has left running for background work', async () => {
+  const other = await server();
+  const { said, blocked } = await new Project().run(
+    `export const loop = sleep(50).then(() => fetch('http://${other.address}')).catch(({ code }) => say(code));`,
+    { before: guard([]), after: 'await Promise.race([app.loop, new Promise((done) => setTimeout(done, 20_000))]);' },
+  );
+  expect([said, other.connections, blocked.length]).toEqual([['ENETUNREACH'], 0, 1]);
+});

@@ -1,6 +1,6 @@
 /**
- * Keeps the user's code from starting a program while it loads, unless the user has agreed. No guard reaches into a
- * program, so the startup code of an app could use one to empty a folder or a database.
+ * Keeps the user's code from starting a program while it loads or is under load, unless the user has agreed. No guard
+ * reaches into a program, so the startup code or a job of an app could use one to empty a folder or a database.
  */
 import { BroadcastChannel, getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { hideSecrets } from '../../base/passwords.js';
@@ -20,9 +20,24 @@ const plainText = /'[^']*'|"[^"$`\\]*"/g;
 const sideEffect = /[<>`]|\$\(| --output\b/;
 const mostShownCharacters = 200;
 
-const loadingThreadKey = 'lockbench loading thread';
-/** True in a thread that the user's code has started while it loaded. All its work counts as loading. */
-const isInLoadingThread = getEnvironmentData(loadingThreadKey) === true;
+type Occasion = 'while it loads' | 'in a call';
+
+const advice: Readonly<Record<Occasion, string>> = {
+  'while it loads': 'Import only the code under test. To run the program each time that lockbench loads your code',
+  'in a call': 'Replace the program with an effect, or use node:fs, which is guarded. To run it in every call',
+};
+
+const threadKey = 'lockbench consent';
+/** Applies to all work of this thread that is not loading. A thread of the user's code takes it from its parent. */
+let usualOccasion = (getEnvironmentData(threadKey) ?? null) as Occasion | null;
+
+const currentOccasion = (): Occasion | null => (isLoading() ? 'while it loads' : usualOccasion);
+
+/** Call it in a worker of an application's load test. Its calls are repeated thousands of times, with real files. */
+export function requireConsentInCalls(): void {
+  usualOccasion = 'in a call';
+}
+
 /** Carries a refusal from a thread of the user's code to the thread that can end the run. */
 const refusals = new BroadcastChannel('lockbench programs');
 refusals.unref();
@@ -40,28 +55,28 @@ export function isHarmless(command: string): boolean {
   return !sideEffect.test(plain) && parts.every((part) => part === '' || harmlessCommand.test(part));
 }
 
-/** Throws if the user's code is loading, and the user has not agreed to its programs. */
+/** Throws if a program needs consent now, and the user has not agreed. */
 export function requireConsent(command: string): void {
-  if (!(isInLoadingThread || isLoading()) || currentPermission().allowsPrograms || isHarmless(command)) return;
+  const occasion = currentOccasion();
+  if (occasion === null || currentPermission().allowsPrograms || isHarmless(command)) return;
   const place = currentPlace();
   const shown = printable(hideSecrets(command)).slice(0, mostShownCharacters);
   const error = new LockbenchError(
     'NO_CONSENT',
-    `while it loads, your code starts the program \`${shown}\`${place === null ? '' : ` (${place})`}. ` +
+    `${occasion}, your code starts the program \`${shown}\`${place === null ? '' : ` (${place})`}. ` +
       'lockbench cannot keep a program from changing your files or servers, so it was not started',
-    'Import only the code under test. To run the program each time that lockbench loads your code, add ' +
-      '--allow-programs (in the API: allowPrograms).',
+    `${advice[occasion]}, add --allow-programs (in the API: allowPrograms).`,
   );
   refuse(error);
   throw error;
 }
 
-/** Tells the thread that `start` creates whether it belongs to the loading of the user's code. */
+/** Tells the thread that `start` creates whether its programs need consent. */
 export function withConsentInThread<T>(start: () => T): T {
-  setEnvironmentData(loadingThreadKey, isInLoadingThread || isLoading());
+  setEnvironmentData(threadKey, currentOccasion() ?? undefined);
   try {
     return start();
   } finally {
-    setEnvironmentData(loadingThreadKey, false);
+    setEnvironmentData(threadKey, undefined);
   }
 }

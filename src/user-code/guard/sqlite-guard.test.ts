@@ -1,4 +1,4 @@
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, it } from 'vitest';
@@ -85,4 +85,37 @@ it('backs up a database and its log before an application test changes them', as
   );
   expect([namesIn(project, 'old.db'), blocked]).toEqual([[], []]);
   expect(err).toMatch(/old\.db was overwritten[^]*old\.db-wal was/);
+});
+
+const better = `import Database from ${JSON.stringify(import.meta.resolve('better-sqlite3'))};\n`;
+
+it('gives an adapter private copies through better-sqlite3 too, also of what it attaches or overwrites', async () => {
+  const names = ['bound.db', 'main.db', 'named.db', 'target.db'];
+  const project = projectWith(...names, 'read.db');
+  const { said, blocked } = await project.run(`${better}
+    say(new Database('read.db').prepare('select name from users').pluck().get());
+    const db = new Database('main.db');
+    db.prepare('attach ? as bound').run('bound.db');
+    db.exec("attach database 'named.db' as named; delete from named.users; delete from bound.users");
+    db.prepare("update users set name = 'new'").run();
+    await db.backup('target.db');
+    say(new Database('main.db', { readonly: true }).prepare('select name from users').pluck().get());`);
+  expect(said).toEqual(['old', 'new']);
+  expect(names.flatMap((name) => namesIn(project, name))).toEqual(Array<string>(4).fill('old'));
+  expect(
+    blocked
+      .join()
+      .match(/\w+\.db/g)
+      ?.toSorted(),
+  ).toEqual(names);
+});
+
+it("backs a database up before an application's setup changes it through better-sqlite3", async () => {
+  const project = projectWith('old.db');
+  await project.run(`${better} export const setup = () => new Database('old.db').exec('delete from users').close();`, {
+    before: 'guardUserCode({ isInCall: () => false });',
+    after: "await runAs('setup', app.setup);",
+  });
+  const copies = globSync('state/**/old.db', { cwd: project.top }).map((path) => join('..', path));
+  expect([namesIn(project, 'old.db'), copies.map((path) => namesIn(project, path))]).toEqual([[], [['old']]]);
 });

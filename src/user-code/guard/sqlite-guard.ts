@@ -1,6 +1,6 @@
 /**
- * Applies the rules for files to `node:sqlite`, which writes without `node:fs`. A database that must not change is
- * opened as a private copy. An attached one cannot be redirected, so statements that write to it fail.
+ * Applies the rules for files to `node:sqlite` and better-sqlite3, which write without `node:fs`. A database that must
+ * not change is opened as a private copy. `node:sqlite` cannot redirect an attached one, so its writes fail.
  */
 import fs from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
@@ -43,7 +43,8 @@ function redirect(given: unknown, isReadOnly: boolean, rules: FileRules): unknow
   if (isReadOnly) opened = knownCopyOf(path) ?? path;
   else if (mustKeep(path, rules)) opened = knownCopyOf(path) ?? newCopyOf(path);
   else check(changesOfDatabase(path), rules);
-  return opened === path ? given : `file:${opened.split('/').map(encodeURIComponent).join('/')}${query}`;
+  if (opened === path) return given;
+  return query === '' ? opened : `file:${opened.split('/').map(encodeURIComponent).join('/')}${query}`;
 }
 
 /** Reports a write to a private copy. Returns false for a write to an attached database that must not change. */
@@ -54,7 +55,65 @@ function mayWrite(database: DatabaseSync, schema: string, rules: FileRules): boo
   return path === null || schema === 'main' || check(changesOfDatabase(path), rules).length === 0;
 }
 
+/** The native class behind the `Database` of better-sqlite3. It has no authorizer, so its methods are wrapped. */
+type AddOn = { readonly Database: { readonly prototype: object } };
+
+const attachedFile = /(\battach\s+(?:database\s+)?')((?:[^']|'')*)(?=')/gi;
+
+function guardBetterSqlite(addOn: AddOn, rules: FileRules): void {
+  const redirected = (given: unknown, isReadOnly = false): unknown =>
+    unguarded(() => redirect(given, isReadOnly, rules));
+  /** The files of which each connection has opened a private copy. */
+  const originals = new WeakMap<object, string[]>();
+  const opened = (database: object, file: unknown): unknown => {
+    const original = originalOf(String(file));
+    if (original !== undefined) originals.getOrInsert(database, []).push(original);
+    return file;
+  };
+  const withCopies = (database: object, sql: unknown): string =>
+    String(sql).replace(attachedFile, (_, start: string, file: string) => {
+      return start + String(opened(database, redirected(file.replaceAll("''", "'")))).replaceAll("'", "''");
+    });
+  const noteWrite = (database: object): void => originals.get(database)?.forEach((path) => noteSkipped(path));
+  const { prototype } = addOn.Database;
+  around(prototype, 'exec', ([sql], go, database: object) => {
+    const result = go([withCopies(database, sql)]);
+    noteWrite(database);
+    return result;
+  });
+  around(prototype, 'prepare', ([sql, ...rest], go, database: object) => {
+    const statement = go([withCopies(database, sql), ...rest]) as { readonly: boolean };
+    if (!statement.readonly) noteWrite(database);
+    if (/^\s*attach\s+(database\s+)?\?/i.test(String(sql)))
+      around(statement, 'run', ([file, ...values], run) => run([opened(database, redirected(file)), ...values]));
+    return statement;
+  });
+  around(prototype, 'backup', ([owner, schema, file, ...rest], go) =>
+    go([owner, schema, backupTarget(file, rules), ...rest]),
+  );
+  around(addOn, 'Database', ([given, ...rest], go) => {
+    const [, isAnonymous, isReadOnly] = rest;
+    const file =
+      isAnonymous === true || /^fd:\d+$/.test(String(given)) ? given : redirected(given, isReadOnly === true);
+    const database = go([file, ...rest]) as object;
+    opened(database, file);
+    return database;
+  });
+}
+
+function backupTarget(given: unknown, rules: FileRules): unknown {
+  const target = unguarded(() => redirect(given, false, rules));
+  if (target !== given) noteSkipped(targetPath(given));
+  return target;
+}
+
 export function guardSqlite(rules: FileRules): void {
+  around(process, 'dlopen', (args, go) => {
+    go(args);
+    const { exports } = args[0] as { exports: object };
+    if (['Database', 'Statement', 'StatementIterator'].every((name) => name in exports))
+      guardBetterSqlite(exports as AddOn, rules);
+  });
   if (sqlite === undefined) return;
   const { SQLITE_DENY, SQLITE_OK, SQLITE_READ } = sqlite.constants;
   const { prototype } = sqlite.DatabaseSync;
@@ -79,9 +138,7 @@ export function guardSqlite(rules: FileRules): void {
       return database;
     });
   around(sqlite, 'backup', ([source, given, ...rest], go) => {
-    const target = unguarded(() => redirect(given, false, rules));
-    if (target !== given) noteSkipped(targetPath(given));
-    const copying = go([source, target, ...rest]) as Promise<number>;
+    const copying = go([source, backupTarget(given, rules), ...rest]) as Promise<number>;
     runningBackups += 1;
     return copying.finally(() => (runningBackups -= 1));
   });

@@ -13,7 +13,7 @@ async function answer(request: HolderRequest): Promise<HolderAnswer> {
   switch (request.kind) {
     case 'open': {
       const { lockUnderTest, endpoints, number } = request.spec;
-      guardLock(lockUnderTest, endpoints);
+      await guardLock(lockUnderTest, endpoints);
       const strategy = await loadStrategy(lockUnderTest);
       const { options } = lockUnderTest;
       client = await openClient({ strategy, lockUnderTest, endpoints, options, name: `process ${number}` });

@@ -43,7 +43,7 @@ async function open({ lockUnderTest, servers, image }: SuiteSetup): Promise<type
   await loadBackend(lockUnderTest);
   const { backend, topology } = lockUnderTest;
   const lab = await startCaseServers({ backend, topology: labTopology(topology) }, servers, image);
-  guardLock(
+  await guardLock(
     lockUnderTest,
     lab.servers.map(({ endpoint }) => endpoint),
   );

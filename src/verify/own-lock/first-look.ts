@@ -73,7 +73,10 @@ export async function warnIfUnguarded(lock: LockSource): Promise<void> {
   if (lock.file === null || currentPermission().allowsStartupWrites) return;
   const reason = isReadable(lock.backend) ? (await lookAtLock(lock)).unseen : `uses ${backends[lock.backend].product}`;
   if (reason === null) return;
-  const text = `${lock.label}: lockbench cannot keep this lock from changing your server while it loads, because it ${reason}`;
+  const isPartlyChecked = isReadable(lock.backend) && !lock.file.startsWith('exec:');
+  const text = isPartlyChecked
+    ? `${lock.label}: ${reason}. lockbench checks what its JavaScript clients send to your server while it loads, but not that code`
+    : `${lock.label}: lockbench cannot keep this lock from changing your server while it loads, because it ${reason}`;
   warnUser(text, `startup ${lock.file}`);
 }
 

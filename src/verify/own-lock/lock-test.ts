@@ -24,13 +24,17 @@ import { RealRunner, type RealSetup } from '../real-time/real-runner.js';
 import type { StoredLocks } from '../real-time/stored-locks.js';
 import { createTables } from './tables.js';
 import { backends } from '../../backends/registry.js';
-import type { TimeRange } from '../../base/time-range.js';
+import { rangeText, repeated, type TimeRange } from '../../base/time-range.js';
+import { countOf } from '../../base/words.js';
 import { commandLine } from '../../base/command-line.js';
 
+const wallClockTime = { search: [10_000, 90_000], baseCases: [6000, 40_000] } as const;
+
 /** Returns how long the bug search takes. It is short if it soon finds a bug, and long for a lock that polls often. */
-export function lockTestTime(strategy: StrategyPlan): TimeRange {
+export function lockTestTime(strategy: StrategyPlan, tests: 'search' | 'baseCases' = 'search'): TimeRange {
   if (strategy.env === undefined) return [0, 0];
-  return suitsSimulatedClock(strategy) ? [3000, 30_000] : [10_000, 90_000];
+  if (!suitsSimulatedClock(strategy)) return wallClockTime[tests];
+  return tests === 'search' ? [3000, 30_000] : [500, 3000];
 }
 
 /** Returns false if it is known in advance that the lock must be tested on the wall clock. */
@@ -179,6 +183,13 @@ export async function testInRealTime(
     if ((await countMoved()) > movedBefore) throw withMovedHint(error);
     throw await withEnvHint(withAdvice(error, strategy, others), strategy);
   });
+  if (runner.slowdown > 1) {
+    const time = repeated(wallClockTime[stories === 0 ? 'baseCases' : 'search'], runner.slowdown);
+    const limit = countOf(request.endpoints[0].testConnections ?? 0, 'connection');
+    request.onNote?.(
+      `testing for bugs takes ${rangeText(time)}, because lockbench keeps to ${limit}, a quarter of those that are free on your PostgreSQL`,
+    );
+  }
   const search = new Search(runner, {
     stories: stories ?? (strategy.failover === undefined ? mostRealTestCases : testCasesBeforeFailover),
     isBrief: stories === undefined,

@@ -3,6 +3,7 @@ import type { Connected } from '../../user-code/connections.js';
 import { placeOfUrl, serverVariables } from '../../user-code/server-variables.js';
 import type { LockServers } from '../../contract/index.js';
 import type { LockSource } from '../real-time/protocol.js';
+import { rememberHost } from '../../base/outside-data.js';
 
 /**
  * Sets the environment variables with the server addresses, and starts monitoring the connections of this process.
@@ -16,6 +17,7 @@ export function nameServers(
 ): ReadonlySet<string> {
   const { env = [], topology } = lock;
   const named = [...servers.urls.map(placeOfUrl), ...(servers.sentinels ?? []), ...behindProxies];
+  for (const { host } of named) rememberHost(host);
   Object.assign(process.env, serverVariables(env, topology, servers));
   // These tests measure no speed, so they can afford to search the replies of any server for announcements.
   return guardConnections({ lock, topology, named: () => named, isExternal: true, refuse });

@@ -13,8 +13,11 @@ import { nameServers } from './named-servers.js';
 import type { SetupAnswer, SetupRequest } from './tables.js';
 import { runAs } from '../../user-code/guard/actor.js';
 
-async function setUp(file: string, urls: readonly string[]): Promise<SetupAnswer> {
-  const setup = await setupIn(file);
+async function setUp(
+  setup: Awaited<ReturnType<typeof setupIn>>,
+  file: string,
+  urls: readonly string[],
+): Promise<SetupAnswer> {
   try {
     await runAs('setup', () => setup?.({ urls }));
     return { kind: 'ready' };
@@ -33,7 +36,10 @@ async function setUp(file: string, urls: readonly string[]): Promise<SetupAnswer
 
 answerRequests(async ({ strategy, endpoints, isExternal }: SetupRequest) => {
   const urls = endpoints.map((endpoint) => serverUrl(endpoint, strategy.backend));
-  if (isExternal) await guardStartup({ lock: strategy, endpoints, refuse: failRequest });
+  const guard = await guardStartup({ lock: strategy, endpoints, isExternal, refuse: failRequest });
   nameServers(strategy, { urls }, failRequest);
-  return setUp(strategy.file!, urls);
+  const setup = await setupIn(strategy.file!);
+  // The function `setup` is there to change the tables.
+  await guard?.afterFirstCall();
+  return setUp(setup, strategy.file!, urls);
 });

@@ -1,8 +1,8 @@
 /** Finds the settings in a project's `.env` that its lock does not get, so that it would run with its fallback values. */
 import { inWords } from '../../base/words.js';
 import type { StrategyPlan } from '../../contract/index.js';
-import { isIgnoredVariable, withDotenv } from '../../user-code/dotenv.js';
-import { variablesInFile } from '../../user-code/guard/given-addresses.js';
+import { isIgnoredVariable, parseDotenv, withDotenv } from '../../user-code/dotenv.js';
+import { smallText } from '../../user-code/guard/given-addresses.js';
 import { canary, evidenceOf, type Evidence } from './unread-variables.js';
 
 /** One acquire does not show what the code reads later, or from a copy of the environment, so its source counts too. */
@@ -20,7 +20,7 @@ export async function unsetVariableNotes(locks: readonly StrategyPlan[], file = 
   // Every client library reads DEBUG, which only turns on its log.
   const isMissing = (name: string): boolean =>
     !(name in given) && !isIgnoredVariable(name) && !own[0]?.env?.includes(name) && name !== 'DEBUG';
-  const missing = Object.keys(variablesInFile(file)).filter(isMissing);
+  const missing = Object.keys(parseDotenv(smallText(file))).filter(isMissing);
   if (missing.length === 0) return [];
   const notes = [...new Map(own.map((lock) => [lock.file, lock])).values()].map(async (lock) => {
     const evidence = await evidenceOf(lock);

@@ -46,13 +46,14 @@ function reportExchange(one: Exchange, render: Render): void {
 }
 
 async function open(request: OpenRequest): Promise<void> {
-  const { strategy, servers, endpoints, namePrefix, warmUpName, clients } = request;
+  const { strategy, servers, endpoints, isExternal, namePrefix, warmUpName, clients } = request;
   marking.secret = request.markSecret;
   // The parent finds the test case of a command by the prefix of its lock name.
   const render = renderer({ names: `${RegExp.escape(namePrefix)}\\d+-` });
   const refuse = (error: Error): void => report({ kind: 'refused', error: errorData(error) });
+  await watchCommands(strategy.file!, (command, place) => report({ kind: 'sends', command, place }));
   const addresses = servers.urls.map(placeOfUrl);
-  if (request.isExternal) await guardStartup({ lock: strategy, endpoints, addresses, keyPrefix: namePrefix, refuse });
+  const guard = await guardStartup({ lock: strategy, endpoints, isExternal, addresses, keyPrefix: namePrefix, refuse });
   const connected = nameServers(strategy, servers, refuse);
   const endRecording = recordSentCommands();
   if (['zookeeper', 'etcd'].includes(strategy.backend))
@@ -69,6 +70,7 @@ async function open(request: OpenRequest): Promise<void> {
   const order = { name: warmUpName, ttlMs: 1000, waitMs: 0, jobMs: 1, fails: false, extendAfterMs: null };
   // The first event is the end of the acquire, so the commands of the release are not recorded.
   await Promise.race([runCall(lock, order, endRecording), delay(warmUpMs)]);
+  await guard?.afterFirstCall();
   watchStalls((fromMs) => report({ kind: 'stalled', fromMs, untilMs: nowMs() }));
   const runsJobs = 'withLock' in lock;
   report({
@@ -78,6 +80,7 @@ async function open(request: OpenRequest): Promise<void> {
     isLeaderElection: lock.isLeaderElection === true,
     replicaWait: replicaWaitIn(endRecording()),
     connected: [...connected],
+    connections: process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length,
     hasUnseenCode,
   });
 }
@@ -102,7 +105,6 @@ function crash(error: LockError): boolean {
 exitWithParent(undefined, (error, isRejection) => crash(crashOf(error, isRejection)));
 replaceExit((call) => crash(errorOf(call)));
 interceptWallClock();
-watchCommands((command, place) => report({ kind: 'sends', command, place }));
 watchUnseenCode(() => void (hasUnseenCode = true));
 process.on('message', (request: ToClient) => {
   switch (request.kind) {

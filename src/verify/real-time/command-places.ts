@@ -1,16 +1,17 @@
 /**
  * Finds the line of the user's code that has sent a command. The proxy sees only bytes, so the client process reports
- * the line when the lock passes the command to `pg`, ioredis or node-redis.
+ * the line when the lock passes the command to its client.
  */
 import { onClientCommands } from '../../user-code/client-commands.js';
 import { stackHere, type Place } from '../../user-code/user-code.js';
 import { commandPlaceIn } from '../../user-code/generic-wrapper.js';
 
 /** Call this in the client process, before it loads the lock. Reports a statement without its parameters. */
-export function watchCommands(report: (command: string, place: Place) => void): void {
-  onClientCommands((backend, read) => {
+export async function watchCommands(file: string, report: (command: string, place: Place) => void): Promise<void> {
+  await onClientCommands(file, (backend, read) => {
     const place = commandPlaceIn(stackHere());
-    if (place !== null) for (const words of read()) report(backend === 'postgres' ? words[0] : words.join(), place);
+    if (place !== null)
+      for (const words of read().commands) report(backend === 'postgres' ? words[0] : words.join(), place);
   });
 }
 

@@ -40,6 +40,8 @@ export interface Opened {
   readonly replicaWait: ReplicaWait | undefined;
   /** Addresses of all servers that the process has connected to. */
   readonly connected: readonly string[];
+  /** Number of connections that the process has open after its first call. */
+  readonly connections: number;
   /** True if the lock runs code whose connections lockbench cannot see. */
   readonly hasUnseenCode: boolean;
 }

@@ -34,15 +34,18 @@ export interface RealSetup extends Pick<ClientSetup, 'strategy' | 'endpoints' | 
   /** Prefix of all lock names. */
   readonly keyPrefix: string;
   readonly signal: AbortSignal;
+  onNote?(text: string): void;
 }
 
 const startAttempts = 3;
-const testCasesAtOnce = 14;
+const mostAtOnce = 14;
+/** The processes of one test case, with their spares and their share of the shared ones. */
+const processesPerTestCase = 4;
 /**
  * Number of concurrent clients in a shared process. One for every two test cases is enough, because clients are often
  * idle.
  */
-const sharedClients = testCasesAtOnce / 2;
+const sharedClients = mostAtOnce / 2;
 /** Maximum fault duration in ms, by fault name. `usual` is the default. */
 const longestFaultMs: Readonly<Record<string, number>> = {
   usual: 3_500,
@@ -50,6 +53,15 @@ const longestFaultMs: Readonly<Record<string, number>> = {
   'slow-answer': 12_000,
   'minority-down': 8_000,
 };
+
+/**
+ * Returns how many test cases may run concurrently. At least one does, because a lock must get the connections it opens.
+ * @param allowed The connections that the tests may take together.
+ */
+export function testCasesAtOnce(connectionsPerProcess: number, allowed = Infinity): number {
+  const fitting = Math.floor(allowed / (processesPerTestCase * Math.max(1, connectionsPerProcess)));
+  return Math.max(1, Math.min(mostAtOnce, fitting));
+}
 
 export class RealRunner implements Runner {
   readonly time = 'real';
@@ -66,6 +78,10 @@ export class RealRunner implements Runner {
   readonly #hasProxies: boolean;
   #refusal: LockbenchError | null = null;
   #names = 0;
+  #atOnce = 1;
+  #begun = 0;
+  /** Starts the test cases that wait for a running one to end. */
+  readonly #queued: (() => void)[] = [];
   readonly #stop = (): void => {
     for (const driver of this.#running) driver.end(true);
     for (const client of this.#all) void client.kill();
@@ -96,7 +112,8 @@ export class RealRunner implements Runner {
     const { topology, claims } = this.setup.strategy;
     this.#spare.push(this.#start(), this.#start());
     this.first = await this.#checked(this.#spare[0]!.opened);
-    const { runsJobs, canExtend, isLeaderElection } = this.first;
+    const { runsJobs, canExtend, isLeaderElection, connections } = this.first;
+    this.#atOnce = testCasesAtOnce(connections, this.setup.endpoints[0]?.testConnections);
     const servers = topology.kind === 'quorum' ? topology.nodes : 1;
     const mayBeDown = servers > 1 && this.usedServers?.length === servers ? claims.toleratesDown : 0;
     const prober = {
@@ -130,6 +147,11 @@ export class RealRunner implements Runner {
         facts: { ...learned.facts, canExtend: true },
         notes: learned.notes.filter(({ name }) => name !== 'no-renewal'),
       };
+  }
+
+  /** How many times as long the test cases take, because fewer run concurrently. */
+  get slowdown(): number {
+    return mostAtOnce / this.#atOnce;
   }
 
   get facts(): LockProfile {
@@ -175,7 +197,7 @@ export class RealRunner implements Runner {
         outcomes[at] = outcomeOf(testCase, history, this.strict, 0);
       }
     };
-    await Promise.all(Array.from({ length: testCasesAtOnce }, work));
+    await Promise.all(Array.from({ length: this.#atOnce }, work));
     return outcomes;
   }
 
@@ -223,6 +245,19 @@ export class RealRunner implements Runner {
     return { history, name: lockNames[0], held: (await lists['held']) ?? [], left: (await lists['left']) ?? [] };
   }
 
+  /** Waits until another test case may begin. Probes and proofs can be asked for in any number. */
+  async #nextTurn(): Promise<Disposable> {
+    if (this.#begun < this.#atOnce) this.#begun += 1;
+    else await new Promise<void>((resolve) => this.#queued.push(resolve));
+    return {
+      [Symbol.dispose]: () => {
+        const next = this.#queued.shift();
+        if (next === undefined) this.#begun -= 1;
+        else next();
+      },
+    };
+  }
+
   /**
    * Runs one test case and returns its recorded events.
    * @param kind Selects the client processes: shared with other test cases, exclusive (`own`), or newly started
@@ -234,6 +269,7 @@ export class RealRunner implements Runner {
     kind: 'shared' | 'own' | 'new',
     onProbe?: (driver: TestCaseDriver, prefix: string) => void,
   ): Promise<TestCaseHistory> {
+    using _turn = await this.#nextTurn();
     const hitsAll = testCase.faults.some(
       (fault) => faultKinds[fault.kind]!.needs === 'all-processes' || fault.kind === 'restart',
     );
@@ -259,7 +295,7 @@ export class RealRunner implements Runner {
     for (const [number, client] of processes) {
       if (client.isShared) continue;
       for (const proxy of client.proxies) proxy.scripts = null;
-      if (!client.hasEnded && this.#spare.length < testCasesAtOnce && hasRecovered(driver.history, number))
+      if (!client.hasEnded && this.#spare.length < this.#atOnce && hasRecovered(driver.history, number))
         this.#spare.push(client);
       else void client.kill();
     }

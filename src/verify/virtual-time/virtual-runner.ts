@@ -125,7 +125,7 @@ class Seat {
  * Lets the waiters of a test case back off, unless the lock's name sets their delays. Each attempt is an injection point,
  * so polling would spend the search on identical ones, and change the step numbers of a stored `--story`.
  */
-function withBackoff(strategy: StrategyPlan): StrategyPlan {
+export function withBackoff(strategy: StrategyPlan): StrategyPlan {
   const { retry, label } = strategy;
   if (!hasUsualDelays(retry) || label.includes('retry=')) return strategy;
   return { ...strategy, retry: { ...retry, ...usualBackoff, limit: retry.limit } };

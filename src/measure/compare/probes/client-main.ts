@@ -17,6 +17,8 @@ import { errorOf } from '../../../user-code/user-code.js';
 
 import { profileOf } from './profile.js';
 import { countInside, excludes, findPair, getsHeld, keepAll, lastingTtlMs, type TwoNames } from './name-steps.js';
+import { guardStartup } from '../../../backends/startup-writes.js';
+import { placeOfUrl } from '../../../user-code/server-variables.js';
 
 const ttlMs = 10_000;
 const tickMs = 5;
@@ -74,12 +76,15 @@ const steps = {
       isForwarded ? await Promise.all(endpoints.map(forward)) : endpoints,
       strategy.backend,
     );
+    const addresses = servers.urls.map(placeOfUrl);
+    const guard = await guardStartup({ lock: strategy, endpoints, addresses, isExternal: false, refuse: fail });
     nameServers(strategy, servers, fail, endpoints);
     if (readsRequests) requests = new JobRequests(strategy.backend, endpoints);
     const module = await loadLockModule(strategy.file ?? '');
     if (module === null) throw new Error('the file exports a full strategy');
     lock = await module(servers);
     await job();
+    await guard?.afterFirstCall();
   },
 
   /** Returns the CPU time since the previous batch, because a job can leave work for later, such as a timer. */

@@ -260,3 +260,17 @@ it('adds up each kind of job that did not fit its lease over all rounds', () => 
   ] as unknown as Parameters<typeof accountOf>[0];
   expect(accountOf(rounds)).toEqual({ outages: [], cutShortJobs: 3, assumedLeaseStops: 10, overrunJobs: 300 });
 });
+
+it('counts the requests that were lost in the time slots of an outage', () => {
+  const slot = (tMs: number, planned: number, ended: number) => ({
+    tMs,
+    planned: { gaveUp: 0, failed: planned },
+    ended: { gaveUp: ended, failed: 0 },
+  });
+  const series = [slot(250, 1, 1), slot(500, 10, 20), slot(750, 100, 200), slot(1000, 1000, 1000)];
+  const rounds = [{ series, outages: [{ fromMs: 300, untilMs: 700, hasEnded: true }] }];
+  expect(accountOf(rounds as unknown as Parameters<typeof accountOf>[0]).lostInOutages).toEqual({
+    gaveUp: 220,
+    failed: 110,
+  });
+});
