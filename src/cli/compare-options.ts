@@ -31,7 +31,7 @@ export interface Comparison {
 }
 
 /** The options of the replay in `compare --against`. */
-export const trafficOptions = ['load', 'columns', 'duration', 'latency'] as const;
+export const trafficOptions = ['load', 'columns', 'where', 'duration', 'latency'] as const;
 
 const { hold, think } = optionsOf('compare');
 const defaults: RawOptions = { workers: 1, hold: hold!.default, think: think!.default };

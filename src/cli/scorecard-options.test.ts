@@ -26,6 +26,7 @@ const planOf = async (options: RawOptions, ...words: string[]) =>
 it('plans a benchmark for a file or a threshold, and simulates any other load', async () => {
   const file = { load, columns: 'requested=at,key=key,duration=held_ms', duration: '2s', wait: '3s' };
   expect(await planOf(file)).toMatchObject({ benchmark: { replay: { requests: 2 }, waitMs: 3000, thresholds: [] } });
+  expect(await planOf({ ...file, where: 'at=08:00:09' })).toMatchObject({ benchmark: { replay: { requests: 1 } } });
   const limited = await planOf({ rate: '50', threshold: 'failed<1%' });
   expect([limited, 'load' in (limited as object)]).toMatchObject([
     { benchmark: { rateHz: 50, thresholds: [{ limit: 0.01 }] } },
@@ -39,6 +40,7 @@ it.each([
   [{ rate: '50', threshold: 'single:failed<1%' }, /holds all locks to the same limits/],
   [{ threshold: 'failed<1%' }, /--threshold applies to a load/],
   [{ rate: '50', duration: '5s' }, /--duration needs --load FILE or --threshold/],
+  [{ rate: '50', where: 'a=b' }, /--where needs --load FILE/],
   [{ rate: 'max', threshold: 'failed<1%' }, /expected one number/],
 ])('refuses %j', (options, message) => expect(planOf(options)).rejects.toThrow(message));
 

@@ -22,6 +22,7 @@ const fileExample = "Example: scorecard --load requests.csv --threshold 'wait.p9
 const benchmarkOptions = [
   'load',
   'columns',
+  'where',
   'duration',
   'wait',
   'threshold',
@@ -81,7 +82,7 @@ function refuseSeveralRates(rate: RawOptions[string]): void {
 export function loadOf(args: Args, resolve: (options: RawOptions) => Plan): Load | null {
   const { rate, hold, keys = 1, latency, load, think, 'key-choice': choice } = givenOptions(args);
   const clients = parsedOption(args, 'clients') ?? runOptions['clients']!.default;
-  const needless = ['duration', 'wait', 'columns'].find((name) => args[name] !== undefined);
+  const needless = ['duration', 'wait', 'columns', 'where'].find((name) => args[name] !== undefined);
   if (needless !== undefined)
     throw new LockbenchError(
       'BAD_ARGUMENT',

@@ -60,7 +60,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
   const chosen = explained === null ? strategiesOf(file, given) : [lockAndFault(explained)[0]];
   const reports = await chooseReports(args, false);
   const own = ownLockOptions(given);
-  const ofTraffic = { load: given['load'], columns: given['columns'], hold: given['hold'] };
+  const ofTraffic = { load: given['load'], columns: given['columns'], where: given['where'], hold: given['hold'] };
   const withTraffic = await openCatalogue({ ...ofTraffic, ...(chosen !== null && { ...own, strategy: chosen }) });
   // Every plan from a catalogue with a file would replay it.
   const catalogue = omit(withTraffic, 'trafficFile');

@@ -88,6 +88,16 @@ export interface Replay {
   readonly isSpread: boolean;
   /** The number of lines of a JSON log that are not requests. Default: 0 */
   readonly skippedLines?: number;
+  /** The most frequent messages of the skipped lines that have a key, without what may be secret. */
+  readonly skippedMessages?: readonly { readonly message: string; readonly lines: number }[];
+  /** True if the last line of a JSON log was incomplete, and skipped. Default: false */
+  readonly isCutOff?: boolean;
+  /** The texts of `--where`, the number of rows that they leave out, and those of them that match no row. */
+  readonly where?: {
+    readonly conditions: readonly string[];
+    readonly leftOut: number;
+    readonly unmatched: readonly string[];
+  };
   /** The largest share that one key has of the time of all jobs, from 0 to 1. */
   readonly busiestKeyShare: number;
   /** The recorded names of the five most frequent keys, by key number. */

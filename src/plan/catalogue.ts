@@ -121,9 +121,11 @@ async function loadCatalogue(
     plugins<LoadShape>('load shape'),
     plugins<Fault>('fault'),
   ]);
-  const { load = '', columns } = options;
+  const { load = '', columns, where } = options;
   const isFile = !shapes.some(({ name }) => name === load) && (/[./\\]/.test(load) || existsSync(load));
-  const traffic = isFile && { trafficFile: readTrafficFile(load, { columns, hasHold: options.hold !== undefined }) };
+  const traffic = isFile && {
+    trafficFile: readTrafficFile(load, { columns, where, hasHold: options.hold !== undefined }),
+  };
   const apps = callsFiles.size > 0 && { apps: await loadAppPart<AppPlanning>('plan') };
   return { strategies, files, callsFiles, ...apps, workloads, shapes, faults, ...traffic };
 }

@@ -51,8 +51,8 @@ const samples: Readonly<Record<string, readonly [value: string | number, needs?:
   fault: ['kill@2s'],
 };
 
-// `resolve-replay.test.ts` repeats --columns, which needs a file.
-it.each(Object.keys(loadOptions).filter((name) => name !== 'columns'))(
+// `resolve-replay.test.ts` repeats --columns and --where, which need a file.
+it.each(Object.keys(loadOptions).filter((name) => !['columns', 'where'].includes(name)))(
   'repeats a run with its value of --%s',
   async (name) => {
     const [value, needs] = samples[name];

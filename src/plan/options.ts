@@ -371,6 +371,13 @@ const table = {
       defaultText: 'found by plain headers, such as timestamp, lockKey and durationMs',
       commands: ['run', 'scorecard', 'compare'],
     },
+    where: {
+      kind: 'texts',
+      default: '',
+      help: "the rows of --load FILE to replay, such as 'msg=lock released'. Repeatable: a row needs one of the values of each field",
+      defaultText: 'all',
+      commands: ['run', 'scorecard', 'compare'],
+    },
     rate: {
       kind: 'number',
       default: 0,

@@ -113,6 +113,18 @@ it('keeps the columns in a stored plan and in a stored result, and reads the fil
   expect(unusedOptions({ columns }, await planOf({ load: 'closed' }))).toHaveLength(1);
 });
 
+it('keeps --where in a stored plan and in a stored result, and reads the file anew for other rows', async () => {
+  const load = write('kinds.csv', 'time_ms,key,msg\n0,a,"lock, shared"\n5,b,cache hit\n9,c,"lock, shared"');
+  const where = ['msg=lock, shared'];
+  const plan = await planOf({ load, where });
+  expect(await restored(plan)).toEqual(plan);
+  const stored = run('single', { replay: plan.replay!, load: { shape: 'replay', targetHz: 3, achievedHz: 1 } });
+  expect([loadOfResult(stored)['where'], shownLoad(stored)['--where']]).toEqual([where, where[0]]);
+  const other = await planOf({ load, where: 'msg=cache hit' });
+  expect([plan, other].map((one) => replayedRequests(one)!.atMs.at(-1))).toEqual([9, expect.closeTo(0)]);
+  expect(unusedOptions({ where }, await planOf({ load: 'closed' }))).toHaveLength(1);
+});
+
 it('runs with a column that may be the duration only with --hold, also after a run that had it', async () => {
   const load = write('unclear.csv', 'time_ms,key,exec_ms\n1,a,50\n');
   const plan = await planOf({ load, hold: '5ms' });
@@ -136,7 +148,6 @@ it.each([
   ['[\n {"time":1799138980}]', /is a JSON array/, /jq -c '.\[\]'/],
   ['[\n{"time":1799138980,"key":"a"},\n{"time":1799138981,"key":"a"}\n]', /is a JSON array/, /jq -c '.\[\]'/],
   ['{\n  "time": 1799138980,\n  "key": "a"\n}', /several lines for each object/, /jq -c \. /],
-  ['api-1  | {"time":"08:00:00","key":"a"}', /a text before each object/, /grep -o/],
   ['-[ RECORD 1 ]--\ntime | 08:00:00\nkey  | a', /psql's expanded display/, /psql --csv/],
   ['time=08:00:00 msg="got it, finally" key=a', /is logfmt/, /as CSV or as JSON lines/],
 ])('says what a file is that has another format, and how to convert it: %#', async (content, message, hint) => {

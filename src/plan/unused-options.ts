@@ -31,7 +31,7 @@ const rules: readonly Rule[] = [
     applies: ({ replay }) => replay !== undefined,
   },
   {
-    options: ['columns'],
+    options: ['columns', 'where'],
     reason: '--load names no file',
     applies: ({ replay }) => replay === undefined,
   },

@@ -85,6 +85,11 @@ export const loadOptions: Readonly<Record<string, LoadOption>> = {
     ofResult: ({ replay }) => replay && columnsOption(replay),
     shown: ({ replay }) => replay && columnsOption(replay),
   },
+  where: {
+    ofPlan: ({ replay }) => replay?.where?.conditions,
+    ofResult: ({ replay }) => replay?.where?.conditions,
+    shown: ({ replay }) => replay?.where?.conditions.toSorted().join(', '),
+  },
   rate: {
     ofPlan: ({ rateHz, rampToHz }) => rateOption(rateHz, rampToHz),
     ofResult: ({ load }) => rateOption(load.targetHz, load.rampToHz),

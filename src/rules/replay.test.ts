@@ -38,9 +38,17 @@ describe('the part', () => {
 
   it('says how many lines of a log were skipped, and why', () => {
     const { replay } = chooseReplay(fileOf([0, 1], 'ab'));
+    const where = { conditions: ['msg=lock request', 'user=ann@example.com'], leftOut: 7, unmatched: ['msg=x'] };
+    const skippedMessages = [{ message: 'db query', lines: 2 }];
+    expect(replayLines({ ...replay, where, skippedLines: 3, skippedMessages, isCutOff: true }).slice(2)).toEqual([
+      "--where 'msg=lock request', 'user=?' left out 7 rows",
+      'no row has msg=x',
+      'skipped 3 lines without the key. With a key: "db query" (2)',
+      'skipped the last line, because it is cut off',
+    ]);
     expect(replayLines({ ...replay, skippedLines: 1 })).toContain('skipped 1 line without the key');
     expect(replayLines({ ...replay, skippedLines: 1200, hasDurations: true })).toContain(
-      'skipped 1,200 lines without the key, or with neither a wait nor a duration',
+      'skipped 1,200 lines without the key or a duration',
     );
   });
 

@@ -20,7 +20,10 @@ export interface Traffic {
   readonly gaveUp: Uint8Array | null;
   /** The times as the file spells them. */
   readonly timeTexts: readonly string[];
-  readonly source: Pick<Replay, 'columns' | 'moment' | 'waitColumn' | 'isSpread' | 'skippedLines'>;
+  readonly source: Pick<
+    Replay,
+    'columns' | 'moment' | 'waitColumn' | 'isSpread' | 'skippedLines' | 'skippedMessages' | 'isCutOff' | 'where'
+  >;
 }
 
 export interface TrafficFile extends Pick<Replay, 'file' | 'sha256'> {

@@ -271,6 +271,7 @@ describe('compare --against', { timeout: 360_000 }, () => {
       ['compare redlock --against main', /--baseline redlock@git=main/],
       ['compare ./our-lock.mjs --against main --threshold errors==0', /one of these metrics: cost\./],
       ['compare ./our-lock.mjs --against main --threshold replay.failed<1%', /it needs --load FILE/],
+      ['compare ./our-lock.mjs --against main --where a=b', /takes --where only with --against and --load FILE/],
       ['compare ./our-lock.mjs --against main --duration 5s', /takes --duration only with --against and --load FILE/],
     ] as const) {
       const { code, err } = await bench(words.split(' '), { room }).ended;

@@ -28,6 +28,20 @@ export class TrafficRefusal extends Error {
   }
 }
 
+/** Times that a lock has already put in order. Their replay would show almost no waiting. */
+export class MissingWaits extends TrafficRefusal {
+  constructor(reason: string) {
+    super(
+      `${reason}, so the replay needs the waits`,
+      [
+        'Let the service log how long it waited for the lock, at each release: log.info({ key, waitMs, heldMs })',
+        'Then pass --columns released=time,key=key,wait=waitMs,duration=heldMs',
+        'If the times really are those of the requests, say so with --columns requested=…',
+      ].join('\n'),
+    );
+  }
+}
+
 /** A number without a unit, which `--columns` can add. */
 export class MissingUnit extends BadCell {}
 

@@ -1,5 +1,6 @@
 /** Says what the header of a column means, where it leaves no doubt. */
-import { isAmount, unitMsOf } from './amounts.js';
+import type { LoggedMoment } from '../../contract/index.js';
+import { isAmount, unitMsOf, unixUnitMsOf } from './amounts.js';
 import { isTime } from './dates.js';
 import { isValue, type Column } from './table.js';
 
@@ -47,6 +48,13 @@ export const unitOfHeader = (column: Column): number | undefined =>
 export const isNamed = (role: Role, column: Column): boolean =>
   clearNames[role].test(wordsOf(column)) ||
   (role === 'time' && allWords(column).join() === 'date' && isValue(column.sample));
+
+/** Returns the moment that a header such as `acquired_at` names, unless its column has flags or waits. */
+export function momentOfHeader(column: Column): LoggedMoment | undefined {
+  const moment = /^(?:lock )?(requested|acquired|released)( at| time)?( utc)?$/.exec(wordsOf(column))?.[1];
+  const hasTimes = isTime(column.sample) || unixUnitMsOf(Number(column.sample)) !== undefined;
+  return hasTimes ? (moment as LoggedMoment | undefined) : undefined;
+}
 
 export const isClearName = (header: string): boolean =>
   Object.values(clearNames).some((pattern) => pattern.test(wordsOf({ header })));

@@ -4,8 +4,8 @@ import { shellQuoted } from '../../base/shell-text.js';
 import { inWords } from '../../base/words.js';
 import type { LoggedMoment } from '../../contract/index.js';
 import { unitMsOf, unixUnitMsOf } from './amounts.js';
-import { quotedCells, quotedName } from './bad-cell.js';
-import { isNamed, mayBeDuration, mayBeWait, unitOfHeader, wordsOf, type Role } from './column-names.js';
+import { MissingWaits, quotedCells, quotedName } from './bad-cell.js';
+import { isNamed, mayBeDuration, mayBeWait, momentOfHeader, unitOfHeader, wordsOf, type Role } from './column-names.js';
 import { isDate, isMoment, isTime, isTimeOfDay } from './dates.js';
 import { isValue, type Column, type Table } from './table.js';
 
@@ -17,7 +17,7 @@ export interface Chosen extends Column {
   readonly date?: Column | undefined;
 }
 
-type Choice = { [role in Role]?: Chosen | undefined };
+type Choice = { [role in Role]?: Chosen | undefined } & { moment?: LoggedMoment | undefined };
 
 export interface Layout extends Choice {
   readonly moment: LoggedMoment;
@@ -30,6 +30,8 @@ export interface ColumnOptions {
   readonly columns?: string | undefined;
   /** True if `--hold` gives the length of the jobs. */
   readonly hasHold?: boolean;
+  /** The texts of `--where`. */
+  readonly where?: readonly string[] | undefined;
 }
 
 /** A refusal that `--columns` can settle. */
@@ -41,15 +43,16 @@ const mostShownColumns = 100;
 
 const chosenOf = (column: Column): Chosen => ({ ...column, text: column.name, unitMs: unitOfHeader(column) });
 
+export const namedColumn = (name: string, columns: readonly Column[]): Column | undefined =>
+  columns.find((one) => [one.name, String(one.index + 1)].includes(name)) ??
+  columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+
 /** Finds the column of a text such as `held_ms`, `3`, `held:ms` or `Day+Time`. */
 function columnOf(text: string, columns: readonly Column[]): Chosen {
-  const named = (name: string) =>
-    columns.find((one) => [one.name, String(one.index + 1)].includes(name)) ??
-    columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
-  const whole = named(text);
+  const whole = namedColumn(text, columns);
   if (whole !== undefined) return chosenOf(whole);
   const [, day = '', name = '', unit] = /^(?:([^+]+)\+)?(.+?)(?::(\p{L}+))?$/u.exec(text) ?? [];
-  const [date, column] = [named(day), named(name)];
+  const [date, column] = [namedColumn(day, columns), namedColumn(name, columns)];
   if (column === undefined || (day !== '' && date === undefined))
     throw new UnclearColumns(`the file has no column ${quotedName(text)}`);
   const unitMs = unit === undefined ? unitOfHeader(column) : unitMsOf(unit);
@@ -58,8 +61,8 @@ function columnOf(text: string, columns: readonly Column[]): Chosen {
   return { ...column, text, unitMs, date };
 }
 
-function givenChoice(option: string, columns: readonly Column[]): Choice & { moment?: LoggedMoment } {
-  const choice: Choice & { moment?: LoggedMoment } = {};
+function givenChoice(option: string, columns: readonly Column[]): Choice {
+  const choice: Choice = {};
   for (const part of option.split(/,(?=\s*\w+\s*=)/)) {
     const [, name = part, text = ''] = /^\s*(\w+)\s*=\s*(.*?)\s*$/.exec(part) ?? [];
     const moment = moments.find((one) => one === name);
@@ -82,7 +85,8 @@ function candidatesFor(role: Role, { header, columns }: Table): readonly Column[
     const isPlain = columns.length <= 3 && isValue(columns[0].sample);
     return columns.filter(({ index }) => isPlain && ['time', 'key', 'duration'][index] === role);
   }
-  const named = columns.filter((one) => isNamed(role, one));
+  const plain = columns.filter((one) => isNamed(role, one));
+  const named = role === 'time' && plain.length === 0 ? columns.filter(momentOfHeader) : plain;
   if (role !== 'time' || named.length === 0 || named[0].header.toLowerCase() === 'time') return named;
   // Another time in the row may be the one of the request.
   return columns.filter((one) => named.includes(one) || (isTime(one.sample) && !isTimeOfDay(one.sample)));
@@ -93,7 +97,19 @@ function clearChoice(table: Table): Choice {
     const candidates = candidatesFor(role, table);
     return candidates.length === 1 ? chosenOf(candidates[0]) : undefined;
   });
-  return { time, key, duration, wait };
+  return { time, key, duration, wait, moment: time && momentOfHeader(time) };
+}
+
+/** Returns whether the key, or a column that an option names, may be inside another column. */
+export function lacksColumns(table: Table, { columns: option, where = [] }: ColumnOptions): boolean {
+  if (where.some((text) => namedColumn(text.split('=')[0].trim(), table.columns) === undefined)) return true;
+  if (option === undefined) return table.header === undefined || candidatesFor('key', table).length === 0;
+  try {
+    givenChoice(option, table.columns);
+    return false;
+  } catch {
+    return true;
+  }
 }
 
 /** Lists the columns, and prints the option with all that is clear. It never says which moment the times are. */
@@ -130,7 +146,13 @@ const namesOf = (columns: readonly Column[]): string =>
 /** Refuses a file whose headers do not settle the roles. */
 function refuseDoubt(table: Table): void {
   const waits = table.columns.filter(mayBeWait);
-  if (waits.length > 0)
+  const { moment, time, wait } = clearChoice(table);
+  if (waits.length === 0 && moment !== undefined && moment !== 'requested')
+    throw new MissingWaits(`the times are those in ${quotedName(time!.name)}`);
+  const others = waits.filter(({ index }) => index !== wait?.index);
+  if (moment !== undefined && others.length > 0)
+    throw new UnclearColumns(`the wait could be in the column ${namesOf(waits)}`);
+  if (moment === undefined && waits.length > 0)
     throw new UnclearColumns(
       `the file has waits in ${namesOf(waits)}, so its times may be those of the request, the acquire or the release`,
     );
@@ -171,8 +193,7 @@ function refuseUnlikelyUnit({ name, text, sample, unitMs }: Chosen): void {
 
 export function layoutOf(table: Table, { columns: option, hasHold = false }: ColumnOptions): Layout {
   if (option === undefined) refuseDoubt(table);
-  const choice: ReturnType<typeof givenChoice> =
-    option === undefined ? clearChoice(table) : givenChoice(option, table.columns);
+  const choice = option === undefined ? clearChoice(table) : givenChoice(option, table.columns);
   const { moment = 'requested', time, key, duration, wait } = choice;
   if (time === undefined || key === undefined)
     throw new UnclearColumns(`--columns needs ${time === undefined ? inWords(moments, 'or') : 'key'}`);

@@ -164,8 +164,23 @@ function checkNoRepeatedHour(timesMs: Float64Array, texts: readonly string[]): v
   );
 }
 
+/** In the format `HH:mm:ss:ms` of winston, `ms` stands for the minutes and the seconds. */
+function checkTrueFraction(texts: readonly string[]): void {
+  const repeats = (text: string): boolean => {
+    const [minutes, seconds, fraction] = partsOf(text).slice(3);
+    return fraction === `${Number(minutes)}${Number(seconds)}`;
+  };
+  if (texts.every(repeats) && texts.some((text) => Number(partsOf(text)[5]) > 0))
+    throw new BadCell(
+      0,
+      texts[0],
+      'has no milliseconds: its last part repeats the minutes and seconds. Log them with SSS',
+    );
+}
+
 /** Returns each value in ms since the start of the earliest day. */
 export function momentsMs(texts: readonly string[]): Float64Array {
+  checkTrueFraction(texts);
   const [dates, zones] = [new Distinct(), new Distinct()];
   const halvesOfDates: (string | undefined)[] = [];
   const ofDayMs = new Float64Array(texts.length).map((_, row) => {

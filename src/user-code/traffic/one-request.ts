@@ -53,7 +53,7 @@ function twoStages({ name }: Column, both: readonly Stage[], { duration }: Layou
   const [earlier, later] = both.toSorted((a, b) => a.order - b.order).map(({ word }) => `"${word}"`);
   return new TrafficRefusal(
     `the column ${quotedName(name)} has both ${earlier} and ${later}, so one request has several rows`,
-    `Keep one row for each request: filter out those with ${duration === undefined ? later : earlier} in this column. A replay is most exact with one row at each release, which has the wait and the duration. If each row is a request already, delete the column.`,
+    `Keep one row for each request: filter out those with ${duration === undefined ? later : earlier} in this column, for example with --where. A replay is most exact with one row at each release, which has the wait and the duration. If each row is a request already, delete the column.`,
   );
 }
 
@@ -65,7 +65,8 @@ const counted = ({ name }: Column): TrafficRefusal =>
 
 /** Returns a function that must get the cell of each row in an unused column. */
 export function watchColumn(column: Column, layout: Layout): (cell: string) => void {
-  if (countsRequests(column))
+  // Next to the duration of one job, a bare `n` is the number of a row or of an attempt.
+  if (countsRequests(column) && (wordsOf(column) !== 'n' || layout.duration === undefined))
     return (cell) => {
       if (Number(cell) !== 1) throw counted(column);
     };

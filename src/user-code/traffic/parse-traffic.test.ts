@@ -205,7 +205,7 @@ describe('columns', () => {
   it.each([
     ['time,account,api_key\n08:00:00,a,b', /does not say which column is the key/],
     ['time,tenant\n08:00:00,a', /does not say which column is the key/],
-    ['released_at,key\n08:00:00,a', /does not say which column is the time/],
+    ['finished_at,key\n08:00:00,a', /does not say which column is the time/],
     ['time,key,lock_key\n08:00:00,a,b', /key could be in the column "key" or "lock_key"/],
     ['time,key,duration_ms,held_ms\n08:00:00,a,2,1', /duration could be in the column "duration_ms" or "held_ms"/],
     ['Date,time_ms,key\n2027-01-05 08:00:00,5,a', /time could be in the column "Date" or "time_ms"/],

@@ -4,12 +4,14 @@ import { formatCount } from '../../base/units.js';
 import type { Traffic } from '../../rules/replay.js';
 import { amountsMs, hasDecimalComma, isAmount, numericTimesMs, refuseRounded } from './amounts.js';
 import { BadCell, MissingUnit, TrafficRefusal } from './bad-cell.js';
-import { cellsOf, refuseRowsAbove, refuseSecondHeader, type Cells } from './cells.js';
-import { columnsHint, layoutOf, UnclearColumns, type ColumnOptions, type Layout } from './columns.js';
+import { cellsOf, refuseHiddenKeys, refuseRowsAbove, refuseSecondHeader, type Cells } from './cells.js';
+import { columnsHint, lacksColumns, layoutOf, UnclearColumns, type ColumnOptions, type Layout } from './columns.js';
 import { momentsMs } from './dates.js';
-import { hasJsonLines, tableOfJsonLines } from './json-lines.js';
+import { hasJsonLines, tableOfJsonLines, unwrappedTable } from './json-lines.js';
 import { refuseRepeatedRows } from './one-request.js';
+import { refuseOrderedJobs } from './overlaps.js';
 import { lineAt, mostLines, tableOf, type Table } from './table.js';
+import { Selection } from './where.js';
 
 const longestJobMs = 86_400_000;
 
@@ -18,15 +20,19 @@ export function parseTraffic(original: string, options: ColumnOptions = {}): Tra
   const text = original.replace(/\r\n?/g, '\n');
   if (lineAt(text, text.length - 1) > mostLines)
     throw new Error(`the file has more than ${formatCount(mostLines)} lines. Export a shorter period`);
-  const table = hasJsonLines(text) ? tableOfJsonLines(text) : tableOf(text);
+  const outer = hasJsonLines(text) ? tableOfJsonLines(text) : tableOf(text);
+  const table = (lacksColumns(outer, options) && text.includes('{') && unwrappedTable(outer)) || outer;
   const positions: number[] = [];
   try {
     const layout = layoutOf(table, options);
+    const selection = new Selection(table, options.where ?? []);
     refuseRowsAbove(text, table, layout);
-    const cells = cellsOf(table, layout, positions);
+    const cells = cellsOf(table, layout, selection, positions);
     refuseRepeatedRows(text, positions, cells.time);
     const hasNames = table.header !== undefined || options.columns !== undefined;
-    return trafficOf(cells, layout, mayGroupByPointIn(table, cells), hasNames);
+    const traffic = trafficOf(cells, layout, mayGroupByPointIn(table, cells), hasNames);
+    if (options.columns === undefined && layout.moment === 'requested') refuseOrderedJobs(traffic);
+    return { ...traffic, source: { ...traffic.source, ...selection.summary() } };
   } catch (cause) {
     if (cause instanceof UnclearColumns) throw new TrafficRefusal(cause.message, columnsHint(table));
     if (!(cause instanceof BadCell)) throw cause;
@@ -71,7 +77,10 @@ function lengthsMsOf(role: 'duration' | 'wait', cells: Cells, layout: Layout, ma
 /** Gives each request that gave up the length of another row's job. The draws depend only on the file. */
 function withDrawnJobs(jobsMs: Float64Array, gaveUp: Uint8Array): Float64Array {
   const known = jobsMs.filter((_, row) => gaveUp[row] === 0);
-  if (known.length === 0) throw new Error('no row has a duration. Leave it out of --columns, and use --hold');
+  if (known.length === 0)
+    throw new Error(
+      'no row has a duration next to its wait. Log both in one line, or leave the duration out of --columns and use --hold',
+    );
   const random = seededRandom(1);
   return jobsMs.map((ms, row) => (gaveUp[row] === 0 ? ms : known[Math.floor(random() * known.length)]));
 }
@@ -82,6 +91,7 @@ function trafficOf(cells: Cells, layout: Layout, mayGroupByPoint: boolean, hasNa
     ? numericTimesMs({ texts: cells.time, unitMs: time.unitMs, role: 'time', mayGroupByPoint })
     : momentsMs(cells.time);
   refuseRounded(cells.key);
+  refuseHiddenKeys(cells.key);
   const heldMs = lengthsMsOf('duration', cells, layout, mayGroupByPoint);
   const waitsMs = lengthsMsOf('wait', cells, layout, mayGroupByPoint);
   const gaveUp = heldMs && waitsMs && Uint8Array.from(cells.duration, (text) => Number(text === ''));
@@ -103,7 +113,7 @@ function trafficOf(cells: Cells, layout: Layout, mayGroupByPoint: boolean, hasNa
       ...(moment !== 'requested' && { moment }),
       ...(wait && { waitColumn: wait.text }),
       isSpread,
-      ...(cells.skipped > 0 && { skippedLines: cells.skipped }),
+      ...cells.omitted,
     },
   };
 }

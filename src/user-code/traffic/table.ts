@@ -31,6 +31,8 @@ export interface Table {
   /** The rows above the header. */
   readonly titles: readonly Row[];
   readonly columns: readonly Column[];
+  /** True if the last line is incomplete, and therefore no row. */
+  readonly isCutOff?: boolean;
   /** Calls `visit` for each row below the header. */
   forEachRow(visit: (row: Row) => void): void;
 }

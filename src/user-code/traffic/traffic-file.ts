@@ -10,9 +10,14 @@ import { parseTraffic } from './parse-traffic.js';
 
 const mostMegabytes = 256;
 const read = new Map<string, Traffic>();
-const keyOf = (sha256: string, { columns, hasHold }: ColumnOptions): string => [sha256, columns, hasHold].join();
+const keyOf = (sha256: string, { columns, hasHold, where = [] }: ColumnOptions): string =>
+  JSON.stringify([sha256, columns, hasHold, where]);
 /** A plan has already settled the length of its jobs. */
-const optionsOf = (source: Traffic['source']): ColumnOptions => ({ columns: columnsOption(source), hasHold: true });
+const optionsOf = (source: Traffic['source']): ColumnOptions => ({
+  columns: columnsOption(source),
+  where: source.where?.conditions,
+  hasHold: true,
+});
 
 /** Other kinds of files, by their first bytes. */
 const otherFormats: readonly (readonly [start: RegExp, name: string, advice: string])[] = [
@@ -27,11 +32,6 @@ const otherFormats: readonly (readonly [start: RegExp, name: string, advice: str
 const otherTexts: readonly (readonly [sign: RegExp, name: string, advice: string])[] = [
   [/^\s*\[\s*\{/, 'a JSON array', "Write one object in each line: jq -c '.[]' FILE > requests.jsonl"],
   [/^\s*\{ *\r?\n/, 'JSON with several lines for each object', 'Join them: jq -c . FILE > requests.jsonl'],
-  [
-    /^[^{",\t\r\n]+ \{"\w/,
-    'JSON with a text before each object',
-    "Remove that text: grep -o '{.*' FILE > requests.jsonl",
-  ],
   [/^-\[ RECORD 1 \]/m, "psql's expanded display", 'Export it with psql --csv.'],
   [/^([\w.@]+=("[^"\n]*"|[^\s",;]*) ){2}/m, 'logfmt', 'Export the log as CSV or as JSON lines.'],
 ];
