@@ -387,7 +387,8 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'promote-lagging': [
     {
       says: 'breaks a lock that the promoted replica does not know, but not a lock that all replicas know',
-      plan: { strategy: 'failover,failover@waitReplicas=all', fault: 'promote-lagging@100ms', ...outlastsRestart },
+      // The second lock is granted only before the fault, and its check needs a grant.
+      plan: { strategy: 'failover,failover@waitReplicas=all', fault: 'promote-lagging@300ms', ...outlastsRestart },
       fails: [exclusion, null],
     },
     {

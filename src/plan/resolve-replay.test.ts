@@ -115,12 +115,15 @@ it('keeps the columns in a stored plan and in a stored result, and reads the fil
 
 it('keeps --where in a stored plan and in a stored result, and reads the file anew for other rows', async () => {
   const load = write('kinds.csv', 'time_ms,key,msg\n0,a,"lock, shared"\n5,b,cache hit\n9,c,"lock, shared"');
-  const where = ['msg=lock, shared'];
+  const where = ['msg=lock, shared', 'msg=lock busy'];
   const plan = await planOf({ load, where });
   expect(await restored(plan)).toEqual(plan);
   const stored = run('single', { replay: plan.replay!, load: { shape: 'replay', targetHz: 3, achievedHz: 1 } });
-  expect([loadOfResult(stored)['where'], shownLoad(stored)['--where']]).toEqual([where, where[0]]);
-  const other = await planOf({ load, where: 'msg=cache hit' });
+  expect([loadOfResult(stored)['where'], shownLoad(stored)['--where']]).toEqual([
+    where,
+    'msg=lock busy, msg=lock, shared',
+  ]);
+  const other = await planOf({ load, where: ['msg=cache hit', 'msg=lock busy'] });
   expect([plan, other].map((one) => replayedRequests(one)!.atMs.at(-1))).toEqual([9, expect.closeTo(0)]);
   expect(unusedOptions({ where }, await planOf({ load: 'closed' }))).toHaveLength(1);
 });

@@ -46,6 +46,10 @@ describe('the part', () => {
       'skipped 3 lines without the key. With a key: "db query" (2)',
       'skipped the last line, because it is cut off',
     ]);
+    const recorded = { waitMs: { mean: 1, p50: 1, p90: 1, p99: 1, max: 1 }, gaveUp: 0 };
+    expect(replayLines({ ...replay, skippedLines: 2, hasDurations: true, recorded })).toContain(
+      'skipped 2 lines without the key or a wait',
+    );
     expect(replayLines({ ...replay, skippedLines: 1 })).toContain('skipped 1 line without the key');
     expect(replayLines({ ...replay, skippedLines: 1200, hasDurations: true })).toContain(
       'skipped 1,200 lines without the key or a duration',

@@ -16,9 +16,9 @@ const long = { tags: ['long'] };
 
 describe('a made-up secret is in no output or file', { timeout: 180_000 }, () => {
   it.for(['process', 'thread'])('of a benchmark with --isolate %s, whose workers share placeholders', async (kind) => {
-    // With the default backoff, one client can sleep through the whole measurement, and no overlap shows both workers.
+    // Only an overlap shows the commands of both workers, and it needs two requests at the same moment.
     const contention = '--contenders 1 --think 0 --retry fixed:1ms';
-    const command = `${lock} ${load} ${contention} -d 500ms --isolate ${kind} --verbose ${reports}`;
+    const command = `${lock} ${load} ${contention} -d 1500ms --isolate ${kind} --verbose ${reports}`;
     const { code, out, err } = await runWithoutLeak(roomWith(file), command);
     expect(code, err).toBe(5);
     const [first, second] = [0, 1].map((at) => new RegExp(`w${at}\\.0: SET <\\d>:KEY (<\\d>) PX 2000`).exec(out)?.[1]);

@@ -131,9 +131,9 @@ describe('where platforms put JSON', () => {
   it('leaves a text field alone if the line has the key, unless --where names a field in it', () => {
     const text = logOf({ key: 'a', body: '{"key":"x","heldMs":9}' }, { key: 'b', body: '{"kind":"pay"}' });
     expect(parseTraffic(text)).toMatchObject({ keys: ['a', 'b'], jobsMs: null });
-    expect(parseTraffic(text, { columns: 'requested=time,key=key', hasHold: true, where: ['kind=pay'] }).keys).toEqual([
-      'b',
-    ]);
+    expect(
+      parseTraffic(text, { columns: 'requested=time,key=key', hasHold: true, where: ['key=b', 'kind=pay'] }).keys,
+    ).toEqual(['b']);
   });
 
   it.each([

@@ -41,7 +41,7 @@ describe('with a wait column', () => {
     ['the same message', { msg: 'lock released' }, released],
     ['no message', {}, { waitMs: 1 }],
     ['the key in its message', { key: 'ann', msg: 'freed ann' }, { key: 'bob', msg: 'freed bob', waitMs: 1 }],
-    ['a number in its message', { msg: 'freed after 5ms' }, { msg: 'freed after 17ms', waitMs: 1 }],
+    ['numbers in its message', { msg: 'try 1 freed after 5ms' }, { msg: 'try 2 freed after 17ms', waitMs: 1 }],
   ])('refuses a line without a wait that has %s', (_, lacking, complete) => {
     expect(refusalOf(logOf({ key: null }, lacking, lacking, complete), { columns })).toMatch(
       /^line 2: the row has no wait/,

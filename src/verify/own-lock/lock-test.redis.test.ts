@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { eachCase, long } from '../../base/cases.testing.js';
 import { startServer, type TestServer } from '../../backends/redis/client/testing.js';
 import type { LockTest, StrategyPlan } from '../../contract/index.js';
+import { defaultRetry } from '../../contract/plan.js';
 import { testLock } from './lock-test.js';
 
 const onlyMine = (command: string): string =>
@@ -58,6 +59,7 @@ async function test(source: string): Promise<LockTest> {
     library: 'ioredis',
     client: 'ioredis',
     topology,
+    retry: defaultRetry,
     claims: {},
   } as StrategyPlan;
   const { endpoint } = server;
