@@ -15,6 +15,8 @@ export const unitMsOf = (word: string): number | undefined => units.find(([patte
 
 /** Java writes a duration as `PT0.5S`. */
 const amountPattern = /^(?:\+|PT)?([.,]?\d(?:[\d.,'’\s]*\d)?)(e[+-]?\d+)?\s*([a-zµμ]*)$/i;
+/** Most cells are this simple, and are read several times faster without the other patterns. */
+const wholeNumber = /^\d{1,19}$/;
 export const isAmount = (text: string): boolean => amountPattern.test(text);
 /** Hours, minutes and seconds, as PostgreSQL, pandas and Go write a duration. */
 const intervalPattern = /^(?:0 days )?(\d+(?=[:h])|(?=\d+m))[:h]?([0-5]?\d)[:m]([0-5]?\d(?:\.\d+)?)s?$/;
@@ -70,6 +72,7 @@ export function amountsMs(column: AmountColumn): Float64Array {
   const mark = decimalMarkOf(column);
   return new Float64Array(texts.length).map((_, row) => {
     const text = texts[row];
+    if (column.unitMs !== undefined && wholeNumber.test(text)) return Number(text) * column.unitMs;
     const [, digits, exponent = '', unit] = amountPattern.exec(text) ?? [];
     const interval = digits === undefined ? intervalPattern.exec(text) : null;
     if (interval !== null) return interval.slice(1).reduce((ms, part) => 60 * ms + 1000 * Number(part), 0);

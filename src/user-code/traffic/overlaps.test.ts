@@ -62,6 +62,11 @@ it('accepts too few requests for a proof, and evenly spaced ones', () => {
   expect(parseTraffic(fileOf(even, (job) => job.requested)).keys).toHaveLength(400);
 });
 
+it('finds the releases of a busy minute late in a long file', () => {
+  const quiet = Array.from({ length: 100_000 }, (_, at) => `${1.8e12 - 1000 * (at + 1)},quiet,5`);
+  expect(() => parseTraffic([fileOf(jobsOf(1), (job) => job.released), ...quiet].join('\n'))).toThrow(/releases/);
+});
+
 it('believes --columns', () => {
   const text = fileOf(jobsOf(1), (job) => job.released);
   expect(parseTraffic(text, { columns: 'requested=time,key=key,duration=duration_ms' }).keys).toHaveLength(400);

@@ -1,19 +1,23 @@
 /** Tells the times of acquires and releases from those of requests, by how often the jobs on one key overlap. */
 import { formatCount } from '../../base/units.js';
-import type { Traffic } from '../../rules/replay.js';
+import { busiestPart, defaultPartMs, type Traffic } from '../../rules/replay.js';
 import { MissingWaits } from './bad-cell.js';
 
 /** With fewer overlaps by chance, their absence proves nothing. */
 const leastByChance = 10;
 /** Clocks of several hosts and late log lines make a few jobs overlap that did not. */
 const toleratedShare = 0.1;
+/** Of a longer file, the rows from its busiest minute on are enough. */
+const mostRows = 100_000;
 
 /** Counts the jobs that overlap the previous one of their key: if the times are starts, ends, or unrelated to the jobs. */
 function overlapsOf({ atMs, keys }: Traffic, jobsMs: Float64Array, roundingMs: number) {
   const overlaps = { asStarts: 0, asEnds: 0, byChance: 0 };
   const lastRows = new Map<string, number>();
   const previousRows = new Int32Array(keys.length);
-  keys.forEach((key, row) => {
+  const first = Math.max(0, Math.min(busiestPart(atMs, defaultPartMs).first, keys.length - mostRows));
+  keys.slice(first, first + mostRows).forEach((key, at) => {
+    const row = first + at;
     const previous = (previousRows[row] = lastRows.get(key) ?? -1);
     lastRows.set(key, row);
     if (previous < 0) return;
