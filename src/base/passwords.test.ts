@@ -1,6 +1,14 @@
+import { execFileSync } from 'node:child_process';
 import { inspect } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { hidePasswords, hideSecrets, rememberPassword, streamMasker } from './passwords.js';
+import {
+  hidePasswords,
+  hideSecrets,
+  rememberPassword,
+  rememberSetting,
+  secretsForChild,
+  streamMasker,
+} from './passwords.js';
 
 it.each([
   ['postgres://user:secret@host:5432/db', 'postgres://user:***@host:5432/db'],
@@ -89,4 +97,12 @@ it('masks the whole of a secret that contains a shorter one', () => {
   expect(hideSecrets('sent key-9f3a7c-live-81d2', { A_TOKEN: '9f3a7c', B_TOKEN: 'key-9f3a7c-live-81d2' })).toBe(
     'sent ***',
   );
+});
+
+it('tells a child to mask a setting in errors, but not in commands', () => {
+  rememberSetting('tenant-acme-live');
+  const code = `const { secretMasker } = await import(${JSON.stringify(import.meta.resolve('./passwords.js'))});
+    console.log(secretMasker('errors')('no tenant-acme-live'), secretMasker('commands')('GET tenant-acme-live'));`;
+  const out = execFileSync(process.execPath, ['--input-type=module', '-e', code], { env: secretsForChild() });
+  expect(String(out)).toBe('no *** GET tenant-acme-live\n');
 });

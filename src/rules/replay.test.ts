@@ -1,7 +1,16 @@
 import { describe, expect, it } from 'vitest';
+import { defaultRetry } from '../contract/plan.js';
 import { replayedArrivals } from './arrivals.js';
 import { replayLines, replayName } from './replay-text.js';
-import { busiestPart, chooseReplay, mostContendedPart, replayAt, requestAt, requestsOf } from './replay.js';
+import {
+  busiestPart,
+  chooseReplay,
+  mostContendedPart,
+  mostReplayedCommands,
+  replayAt,
+  requestAt,
+  requestsOf,
+} from './replay.js';
 import type { TrafficFile } from './replay.js';
 
 function fileOf(atMs: number[], keys: string, jobsMs?: number[]): TrafficFile {
@@ -145,4 +154,8 @@ describe('the schedule', () => {
     ]);
     expect(requestAt(atMs, 5)).toBe(-1);
   });
+});
+
+it('allows a replay more commands only if lockbench polls for the lock', () => {
+  expect([null, 3, 0].map((limit) => mostReplayedCommands({ ...defaultRetry, limit }))).toEqual([2.5e6, 2.5e6, 2e5]);
 });

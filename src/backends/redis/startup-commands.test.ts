@@ -39,5 +39,6 @@ it.each([
   rule.received('$7\r\nearlier\r\n');
   rule.whyRefused(['SCAN', '0']);
   for (const bytes of ['*2\r\n$3\r\nown\r\n$5\r\nfo', 'und\r\n']) rule.received(bytes);
+  rule.whyRefused(['SCAN', '17']);
   expect(rule.whyRefused(command.split(' ')) !== null).toBe(clears);
 });

@@ -52,6 +52,15 @@ describe('a program of code that is loading', () => {
   });
 });
 
+it("is needed in a thread of a load test's call", async () => {
+  const project = new Project('old');
+  const { said } = await project.run(`export async function call() { ${inThread} }`, {
+    before: `${refusing} (await import(${urlOf('./program-consent.js')})).requireConsentInCalls();`,
+    after: 'await callAsLock(app.call); await new Promise((done) => setTimeout(done, 100));',
+  });
+  expect([project.files(), said]).toEqual([{ old: 'old' }, [expect.stringContaining('in a call, your code starts')]]);
+});
+
 it('needs no consent for a query, or in setup, in a call and in its thread', async () => {
   const project = new Project('old', 'of-setup', 'of-call');
   const { said } = await project.run(

@@ -96,7 +96,7 @@ it('gives an adapter private copies through better-sqlite3 too, also of what it 
     say(new Database('read.db').prepare('select name from users').pluck().get());
     const db = new Database('main.db');
     db.prepare('attach ? as bound').run('bound.db');
-    db.exec("attach database 'named.db' as named; delete from named.users; delete from bound.users");
+    db.exec("ATTACH DATABASE 'named.db' as named; delete from named.users; delete from bound.users");
     db.prepare("update users set name = 'new'").run();
     await db.backup('target.db');
     say(new Database('main.db', { readonly: true }).prepare('select name from users').pluck().get());`);

@@ -59,6 +59,7 @@ async function test(source: string): Promise<LockTest> {
     library: 'ioredis',
     client: 'ioredis',
     topology,
+    label: 'lock',
     retry: defaultRetry,
     claims: {},
   } as StrategyPlan;

@@ -1,0 +1,19 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { makeTempFolder, removeTempFolders } from '../cli/testing.js';
+import { onClientCommands } from './client-commands.js';
+
+afterAll(removeTempFolders);
+
+it('sees the queries of the CommonJS build that postgres.js 3 has', async () => {
+  const file = join(makeTempFolder(), 'node_modules/postgres/cjs/src/query.js');
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, "exports.Query = class { strings = ['DELETE FROM a WHERE b = ', '']; args = [7]; handle() {} };");
+  const { Query } = createRequire(file)(file) as { Query: new () => { handle(): void } };
+  const seen: unknown[] = [];
+  await onClientCommands(file, (backend, read) => seen.push(backend, read().commands));
+  new Query().handle();
+  expect(seen).toEqual(['postgres', [['DELETE FROM a WHERE b = $1', '7']]]);
+});
