@@ -16,7 +16,7 @@ import { nowNs } from '../base/clock.js';
 import { hideSecrets } from '../base/passwords.js';
 import { conversations } from './conversations.js';
 import { noteScripts } from './shared/exchange-text.js';
-import { Exchanges, type ExchangeObserver } from './shared/exchanges.js';
+import { Exchanges, firstRequests, type ExchangeObserver } from './shared/exchanges.js';
 import { watchEtcdCalls } from './etcd/etcd-conversation.js';
 
 /** An error reply is a line such as `-ERR syntax error`. */
@@ -52,20 +52,28 @@ export function latin1Of(chunk: Buffer | string, encoding: BufferEncoding): stri
   return (typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk).toString('latin1');
 }
 
-/** Observes a stream. Wraps `push`, because a `data` listener would consume data that the client has not read yet. */
-function tap(stream: Duplex, onWrite: (bytes: string) => void, onRead: (chunk: Buffer | null) => void): void {
+/**
+ * Observes a stream. Wraps `push`, because a `data` listener would consume data that the client has not read yet.
+ * @param isSkipped Returns true while only the end of the stream matters.
+ */
+function tap(
+  stream: Duplex,
+  isSkipped: () => boolean,
+  onWrite: (bytes: string) => void,
+  onRead: (chunk: Buffer | null) => void,
+): void {
   const [push, write] = [stream.push.bind(stream), stream._write.bind(stream)];
   const writeParts = stream._writev?.bind(stream);
   stream.push = (chunk: unknown, encoding) => {
-    if (chunk === null || Buffer.isBuffer(chunk)) onRead(chunk);
+    if (chunk === null || (!isSkipped() && Buffer.isBuffer(chunk))) onRead(chunk);
     return push(chunk, encoding);
   };
   stream._write = (chunk: Buffer | string, encoding, done) => {
-    onWrite(latin1Of(chunk, encoding));
+    if (!isSkipped()) onWrite(latin1Of(chunk, encoding));
     write(chunk, encoding, done);
   };
   stream._writev = (parts, done) => {
-    onWrite(parts.map((part) => latin1Of(part.chunk as Buffer | string, part.encoding)).join(''));
+    if (!isSkipped()) onWrite(parts.map((part) => latin1Of(part.chunk as Buffer | string, part.encoding)).join(''));
     writeParts?.(parts, done);
   };
 }
@@ -85,6 +93,7 @@ export class LockTraffic implements Meter {
   /** The lock's open connections. */
   readonly connections = new Set<Exchanges>();
   #isStopped = false;
+  #isFollowing = true;
   readonly #failures: readonly FailureCounts[];
   readonly #times: readonly ServerTimes[];
   /** The last data that was sent, and the index of the receiving server. Reset to null when a reply arrives. */
@@ -118,6 +127,12 @@ export class LockTraffic implements Meter {
   /** Stops counting, which costs some time for each request. */
   stop(): void {
     this.#isStopped = true;
+  }
+
+  /** While it is off, only the first requests of each connection are decoded, which have its scripts and statements. */
+  follow(isOn: boolean): void {
+    this.#isFollowing = isOn;
+    if (!isOn) this.observer = null;
   }
 
   failures(): readonly NodeFailure[] {
@@ -164,12 +179,13 @@ export class LockTraffic implements Meter {
       times.sentNs = this.sentNs;
       times.unansweredNs = Math.min(times.unansweredNs, times.sentNs);
     };
-    tap(socket, onWrite, (chunk) => {
+    const isSkipped = (): boolean => this.#isStopped || (!this.#isFollowing && exchanges.maySkip);
+    tap(socket, isSkipped, onWrite, (chunk) => {
       this.observer?.beforeChange();
       this.#last = null;
       if (chunk === null && !socket.writableEnded) this.#onBroken(node, isReplyDue);
       isReplyDue = false;
-      if (chunk !== null && !this.#isStopped) this.#read(chunk, node);
+      if (chunk !== null) this.#read(chunk, node);
       if (chunk !== null && isCounted()) exchanges.read(chunk, this.#times[node].repliedNs);
     });
     (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
@@ -182,10 +198,11 @@ export class LockTraffic implements Meter {
 
   /** Observes a gRPC call. Its socket shows no data, because Node's HTTP/2 reads and writes it in native code. */
   #watchCall(stream: Duplex, exchanges: Exchanges): void {
-    if (this.#isStopped) return;
+    if (this.#isStopped || (!this.#isFollowing && this.commands >= firstRequests)) return;
     this.connections.add(exchanges);
     tap(
       stream,
+      () => false,
       (text) => this.#wrote(text, 0, exchanges),
       (chunk) => {
         this.observer?.beforeChange();

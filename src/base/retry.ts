@@ -64,14 +64,14 @@ export type Pause = (delayMs: number, leftMs: number, refused: Try) => Promise<v
 export async function acquireWithRetry(
   env: StrategyEnv,
   request: AcquireRequest,
-  tryOnce: () => Promise<Try>,
-  pause: Pause = (delayMs, leftMs) => env.sleep(Math.min(delayMs, leftMs), request.cancel),
+  tryOnce: (startMs: number, deadlineMs: number) => Promise<Try>,
+  pause?: Pause,
 ): Promise<AcquireOutcome> {
-  const deadlineMs = env.nowMs() + request.waitMs;
+  let startMs = env.nowMs();
+  const deadlineMs = startMs + request.waitMs;
   for (let tries = 1; ; tries += 1) {
     if (request.cancel.cancelled) return { kind: 'cancelled', tries: tries - 1 };
-    const startMs = env.nowMs();
-    const attempt = tryOnce();
+    const attempt = tryOnce(startMs, deadlineMs);
     if (tries > 1) request.onRetry?.();
     const outcome = await attempt;
     if (outcome.kind === 'granted') return granted(outcome, tries, startMs);
@@ -80,7 +80,8 @@ export async function acquireWithRetry(
     if (delayMs === null || leftMs <= 0) return { ...outcome, tries };
     if (outcome.kind === 'unknown') env.onFailure?.('acquire', outcome.failure);
     request.onFailedAttempt?.(outcome);
-    await pause(delayMs, leftMs, outcome);
+    await (pause?.(delayMs, leftMs, outcome) ?? env.sleep(Math.min(delayMs, leftMs), request.cancel));
+    startMs = env.nowMs();
   }
 }
 

@@ -23,7 +23,7 @@ import { readStored } from '../stored/file.js';
 import { readRounds, type StoredRound } from '../stored/round.js';
 import { readHistograms, readResult } from '../stored/run.js';
 import { contextOfRound } from '../measure/run/conclude.js';
-import { countedVerdicts } from '../measure/run/lock-rounds.js';
+import { countedVerdicts, isTimed } from '../measure/run/lock-rounds.js';
 import { lockTestsOf, verdictOf, withTest } from '../measure/run/own-locks.js';
 import { recordedRounds } from '../measure/run/round-spec.js';
 import { isEvaluated } from '../measure/run/summarise.js';
@@ -63,7 +63,7 @@ export async function checkCommand(args: Args): Promise<number> {
     const own = rounds.filter(({ round }) => round.strategy === strategy.label);
     const tested = withTest(strategy, lockTests);
     const expected = recordedRounds(plan, tested);
-    const found = own.filter(({ round }) => round.sharing !== 'abandoned').length;
+    const found = own.filter(({ round }) => isTimed(round)).length;
     if (found === 0) lacks(null, `${strategy.label} was not measured`);
     else if (found < expected && !result.partial)
       lacks(

@@ -54,6 +54,8 @@ export interface StoredBaseline {
   readonly waitsByItself?: true;
   /** The times that are at least ten times worse, and not accepted. Missing if there are none. */
   readonly tenfold?: readonly StoredTime[];
+  /** The times that lockbench's own watching has slowed only in the stored run. Missing if there are none. */
+  readonly slowed?: readonly StoredTime[];
   /** The machine-dependent metrics of the stored run. */
   readonly times: Readonly<Record<StoredTime, number | null>>;
 }

@@ -157,6 +157,8 @@ export interface FreeKey {
    * Share of the finished requests that did not acquire the lock. Null if none has finished, or if unknown.
    */
   readonly failedShare: number | null;
+  /** Like `RunResult.isWatched`. */
+  readonly isWatched?: boolean;
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
   readonly windows: readonly {
@@ -359,6 +361,11 @@ export interface RunResult extends Hold {
    */
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
+  /**
+   * False if the lock was timed without following its commands, which a short round of their own has counted. Missing
+   * in older results, whose uncontended times are up to 2.5 times as long.
+   */
+  readonly isWatched?: boolean;
   readonly fairness: {
     readonly jain: number | null;
     /**

@@ -129,9 +129,11 @@ export class ModuleSession implements AdapterSession {
   readonly signalProcesses?: NonNullable<AdapterSession['signalProcesses']>;
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly hasOwnConnections = true;
-  readonly #calls = new Set<Promise<unknown>>();
   readonly #held = new Set<ModuleLease>();
+  /** The number of the lock's calls that have not returned. */
+  #pending = 0;
   #peak = 0;
+  #idle: PromiseWithResolvers<void> | null = null;
 
   constructor(
     private readonly lock: HandleLock | ProgramLock,
@@ -149,38 +151,39 @@ export class ModuleSession implements AdapterSession {
   }
 
   acquire(key: string, request: AcquireRequest): Promise<AcquireOutcome> {
-    const untilMs = this.env.nowMs() + request.waitMs;
-    return acquireWithRetry(this.env, request, async (): Promise<Try> => {
-      const startMs = this.env.nowMs();
-      let lock: unknown;
-      try {
-        lock = await this.#call(
-          this.lock.acquire(key, request.givenTtlMs ?? request.ttlMs, Math.max(0, untilMs - startMs)),
-        );
-      } catch (error) {
-        return { kind: 'unknown', failure: failureOf(error) };
-      }
-      if (!lock) return { kind: 'refused', why: 'busy' };
-      const decidedMs = this.env.nowMs();
-      const { expiresAt, fence } = lock as LockFacts;
-      const assumedMs = this.env.hasNoLease === true ? Infinity : leaseEndMs(startMs, decidedMs, request.ttlMs);
-      const validUntilMs = typeof expiresAt === 'number' ? monotonicMs(expiresAt) : assumedMs;
-      const token = fence === undefined ? undefined : BigInt(fence);
-      const grant = new ModuleLease(key, this.env.token(), validUntilMs, startMs, token);
-      grant.handle = lock;
-      grant.expiresAt = expiresAt;
-      grant.givenTtlMs = request.givenTtlMs;
-      grant.isAssumed = typeof expiresAt !== 'number' && this.leases === undefined;
-      if (isRenewed(lock))
-        lock.onRenewed((untilMs) => {
-          grant.report(untilMs);
-          // Calls the holder's `onLost` listeners if the new end of the lease is in the past.
-          grant.isOver(this.env.nowMs());
-        });
-      this.leases?.follow(grant, request.ttlMs);
-      this.#held.add(grant);
-      return { kind: 'granted', grant, decidedMs };
-    });
+    return acquireWithRetry(this.env, request, (startMs, deadlineMs) => this.#try(key, request, startMs, deadlineMs));
+  }
+
+  async #try(key: string, request: AcquireRequest, startMs: number, deadlineMs: number): Promise<Try> {
+    let lock: unknown;
+    this.#begins();
+    try {
+      lock = await this.lock.acquire(key, request.givenTtlMs ?? request.ttlMs, Math.max(0, deadlineMs - startMs));
+    } catch (error) {
+      return { kind: 'unknown', failure: failureOf(error) };
+    } finally {
+      this.#ended();
+    }
+    if (!lock) return { kind: 'refused', why: 'busy' };
+    const decidedMs = this.env.nowMs();
+    const { expiresAt, fence } = lock as LockFacts;
+    const assumedMs = this.env.hasNoLease === true ? Infinity : leaseEndMs(startMs, decidedMs, request.ttlMs);
+    const validUntilMs = typeof expiresAt === 'number' ? monotonicMs(expiresAt) : assumedMs;
+    const token = fence === undefined ? undefined : BigInt(fence);
+    const grant = new ModuleLease(key, this.env.token(), validUntilMs, startMs, token);
+    grant.handle = lock;
+    grant.expiresAt = expiresAt;
+    grant.givenTtlMs = request.givenTtlMs;
+    grant.isAssumed = typeof expiresAt !== 'number' && this.leases === undefined;
+    if (isRenewed(lock))
+      lock.onRenewed((untilMs) => {
+        grant.report(untilMs);
+        // Calls the holder's `onLost` listeners if the new end of the lease is in the past.
+        grant.isOver(this.env.nowMs());
+      });
+    this.leases?.follow(grant, request.ttlMs);
+    this.#held.add(grant);
+    return { kind: 'granted', grant, decidedMs };
   }
 
   async release(grant: Grant): Promise<ReleaseOutcome> {
@@ -190,23 +193,29 @@ export class ModuleSession implements AdapterSession {
     letGo(grant);
     this.#held.delete(lease);
     this.leases?.forget(lease);
+    this.#begins();
     try {
-      const answer = await this.#call(this.lock.release(lease.handle));
+      const answer = await this.lock.release(lease.handle);
       const isLost = isProgram(this.lock) ? (answer as { lost: boolean }).lost : isOver;
       return { kind: isLost ? 'lost' : 'released' };
     } catch (error) {
       return { kind: 'unknown', failure: failureOf(error) };
+    } finally {
+      this.#ended();
     }
   }
 
   async #extend(lease: ModuleLease, ttlMs: number): Promise<ExtendOutcome> {
     const startMs = this.env.nowMs();
     let isExtended: unknown;
+    this.#begins();
     try {
-      isExtended = await this.#call(this.lock.extend!(lease.handle, lease.givenTtlMs ?? ttlMs));
+      isExtended = await this.lock.extend!(lease.handle, lease.givenTtlMs ?? ttlMs);
     } catch (error) {
       this.env.onFailure?.('extend', failureOf(error));
       return { kind: 'unknown' };
+    } finally {
+      this.#ended();
     }
     if (!isExtended) {
       lease.lose();
@@ -229,24 +238,27 @@ export class ModuleSession implements AdapterSession {
   }
 
   async quiesce(): Promise<void> {
-    await Promise.allSettled(this.#calls);
+    if (this.#pending > 0) await (this.#idle ??= Promise.withResolvers()).promise;
   }
 
   backlog(): Backlog {
-    return { pending: this.#calls.size, peak: this.#peak, dropped: 0 };
+    return { pending: this.#pending, peak: this.#peak, dropped: 0 };
   }
 
   async close(): Promise<void> {
     await this.lock.close?.();
   }
 
-  #call<T>(call: Promise<T>): Promise<T> {
-    const promise = Promise.resolve(call);
-    this.#calls.add(promise);
-    this.#peak = Math.max(this.#peak, this.#calls.size);
-    const ended = (): void => void this.#calls.delete(promise);
-    promise.then(ended, ended);
-    return promise;
+  #begins(): void {
+    this.#pending += 1;
+    this.#peak = Math.max(this.#peak, this.#pending);
+  }
+
+  #ended(): void {
+    this.#pending -= 1;
+    if (this.#pending > 0) return;
+    this.#idle?.resolve();
+    this.#idle = null;
   }
 }
 

@@ -157,7 +157,7 @@ function countWrites(redis: Redis, pipelined: Pipelined, watch: LibraryMeter): v
   socketsOfLockbench.add(stream);
   const write = stream.write.bind(stream) as (chunk: string | Buffer) => boolean;
   stream.write = ((chunk: string | Buffer) => {
-    if (redis.status === 'ready') {
+    if (watch.isFollowing && redis.status === 'ready') {
       const count = pipelined.commands === 0 ? 1 : pipelined.commands - pipelined.ownPings;
       if (count > 0) watch.sent(typeof chunk === 'string' ? chunk : chunk.toString('latin1'), count);
       pipelined.commands = pipelined.ownPings = 0;
@@ -181,6 +181,7 @@ type CountedCommand = Parameters<Redis['sendCommand']>[0] & { [sentTo]?: number 
 function countFailures(redis: Redis, node: number, pipelined: Pipelined, watch: LibraryMeter): void {
   const send = redis.sendCommand.bind(redis);
   redis.sendCommand = (command: CountedCommand, stream) => {
+    if (!watch.isFollowing) return send(command, stream);
     // ioredis passes a queued command to this function twice, but the command must be counted only once.
     const isNew = command[sentTo] === undefined;
     command[sentTo] = node;

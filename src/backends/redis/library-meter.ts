@@ -8,6 +8,8 @@ export class LibraryMeter implements Meter {
   roundTrips = 0;
   /** The answers NOSCRIPT, which `failed()` leaves out. */
   unknownScripts = 0;
+  /** False in an unwatched round. Failed commands are then seen only by the library. */
+  isFollowing = true;
   readonly #failures: FailureCounts[] = [];
   /**
    * Text of the last command sent. Each reply resets it to null. Sending the same command to several servers in
@@ -15,6 +17,10 @@ export class LibraryMeter implements Meter {
    */
   #fanOut: string | null = null;
   #isPaused = false;
+
+  follow(isOn: boolean): void {
+    this.isFollowing = isOn;
+  }
 
   addNode(): void {
     this.#failures.push(new FailureCounts());

@@ -169,6 +169,7 @@ function countCommands(client: Client, node: number, watch: LibraryMeter): void 
   const inner = (client as unknown as { readonly _self: { sendCommand: Send } })._self;
   const send = inner.sendCommand.bind(client) as Send;
   inner.sendCommand = ((args, options) => {
+    if (!watch.isFollowing) return send(args, options);
     const isConnected = client.isReady;
     if (isConnected) watch.sent(args.join('\n'));
     // Returns the chained promise, so that Node still reports the lock library's unhandled rejections.

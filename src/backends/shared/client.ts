@@ -67,6 +67,8 @@ export function clientOf({ client }: ClientRequest): ClientName {
 export interface Meter {
   commands: number;
   roundTrips: number;
+  /** Switches the counting on or off. Missing if it costs nothing. */
+  follow?(isOn: boolean): void;
 }
 
 export class RoundMeter implements Meter {

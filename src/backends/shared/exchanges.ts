@@ -27,7 +27,7 @@ const mostBuffered = { bytes: 2 ** 28, requests: 65_536 };
 /** Above these lengths, a reply and a text in it are kept only in part. */
 const longestKept = { reply: 65_536, text: 2000 };
 /** A client sends the texts of its scripts among the first requests of a connection. */
-const firstRequests = 100;
+export const firstRequests = 100;
 
 /** Copies a reply without its long texts, because a log keeps thousands of replies. A checksum tells them apart. */
 function abridged({ isNotification, content }: WireReply): WireReply {
@@ -52,6 +52,12 @@ export class Exchanges {
 
   get isFollowed(): boolean {
     return this.conversation !== undefined;
+  }
+
+  /** True if later data can be left out: the set-up of the connection is known, and no request or reply is under way. */
+  get maySkip(): boolean {
+    if (this.conversation === undefined) return true;
+    return this.#sent >= firstRequests && this.pending.length === 0 && !this.conversation.buffered;
   }
 
   /** Returns the number of requests that are complete now. */

@@ -91,6 +91,7 @@ export class ComparisonRun {
   /** The time limit in ms, if it has ended the measurement. */
   reachedLimitMs: number | null = null;
   #violations = 0;
+  readonly #watch = { isNeeded: false };
   readonly #startMs = nowMs();
 
   constructor(
@@ -123,6 +124,13 @@ export class ComparisonRun {
       observer.note(
         'the --budget is short, so the result will be less precise. Use a larger --budget for a clearer result',
       );
+    await this.#measure(servers, canEndEarly);
+  }
+
+  /** Measures both locks, and again if the candidate looks slower. */
+  async #measure(servers: ServersInUse, canEndEarly: boolean): Promise<void> {
+    const { plan, options } = this;
+    const { observer, signal } = options;
     const rule = { ...options, planned: this.design.generations, seed: plan.seed };
     await this.#run(servers, this.design, this.generations, observer, () => canEndEarly && this.#stops(rule));
     if (hasCollapsed(this.generations, options.floors, plan.seed)) return;
@@ -131,7 +139,12 @@ export class ComparisonRun {
     if (noiseOf(this.generations).tooNoisy.length > 0) return;
     const secondRun = confirmingDesign(this.design);
     observer.phase('the candidate looks slower. Measuring again to confirm this');
+    const wasWatched = this.#watch.isNeeded;
     await this.#run(servers, secondRun, this.confirming, observer);
+    if (wasWatched === this.#watch.isNeeded || this.confirming.length === 0) return;
+    // Watched rounds cannot confirm unwatched ones, so they become the first measurement.
+    this.generations.splice(0, Infinity, ...this.confirming.splice(0));
+    await this.#measure(servers, canEndEarly);
   }
 
   /** Returns whether the measurement of `--against` ends here, and records why. */
@@ -178,6 +191,7 @@ export class ComparisonRun {
       workload: await loadPlugin<Workload>('workload', plan.workload),
       shape: await loadPlugin<LoadShape>('load shape', plan.load),
       faults: [],
+      watch: this.#watch,
       machines: null,
     };
     const [baseline, candidate] = await placeLocks(plan, plan.strategies, servers);
@@ -186,6 +200,7 @@ export class ComparisonRun {
     await using cleanUp = new AsyncDisposableStack();
     for (const { serverLinks } of [baseline, candidate]) cleanUp.defer(() => serverLinks.close());
     for (let generation = into.length; generation < generations && !signal.aborted && !isOver(); generation += 1) {
+      const wasWatched = this.#watch.isNeeded;
       const measured = await measureBoth({
         ...parts,
         clock,
@@ -212,6 +227,10 @@ export class ComparisonRun {
         isEnough: (pairs) => hasEnoughPairs(pairs, this.options.floors, this.#isOverdue()),
         onClientOptions: (side, clientOptions) => void (this.clientOptions[side] = clientOptions),
       });
+      if (wasWatched !== this.#watch.isNeeded && measured.pairs.length > 0) {
+        // The earlier sets were unwatched, so this one is the first.
+        [into.length, generation, pairsLeft] = [0, 0, (generations - 1) * windows];
+      }
       if (measured.pairs.length > 0) into.push(measured);
     }
   }

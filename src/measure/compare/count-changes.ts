@@ -1,11 +1,11 @@
 /** Compares the counted and the simulated costs of a lock in two runs. Counts hold on any machine, and times do not. */
-import type { CostChange, CountChange, StoredBaseline } from '../../contract/baseline.js';
+import type { CostChange, CountChange, StoredBaseline, StoredTime } from '../../contract/baseline.js';
 import { costKinds, exitCodes, type CostName, type Result, type RunResult } from '../../contract/index.js';
 import { accepts } from '../../rules/limits.js';
 import { realTimeName } from './against-document.js';
 import { costChanges, verdictOf } from './cost-changes.js';
 import { storedComparison } from './checks/of-stored-run.js';
-import { tenfoldTimes, timesOf } from './tenfold.js';
+import { tenfoldTimes, timesOf, wasSlowed } from './tenfold.js';
 import { optionChanges } from './option-changes.js';
 
 type RoundTrips = Readonly<Record<'acquire' | 'release' | 'total', number | null>>;
@@ -117,6 +117,10 @@ function storedBaseline(
   const counts = countChanges(run, now, accepted);
   const costs = simulatedChanges(run, now, counts, accepted);
   const tenfold = acceptsTimes(accepted, costs) ? [] : tenfoldTimes(run, now);
+  const times = timesOf(run);
+  const slowed = (Object.keys(times) as StoredTime[]).filter(
+    (name) => times[name] !== null && wasSlowed(run, now, name),
+  );
   return {
     path,
     strategy: run.strategy,
@@ -128,7 +132,8 @@ function storedBaseline(
     ...(costs.length > 0 && { costs }),
     ...(run.lockTest?.waitsByItself && { waitsByItself: true }),
     ...(tenfold.length > 0 && { tenfold }),
-    times: timesOf(run),
+    times,
+    ...(slowed.length > 0 && { slowed }),
     ...(otherLoad !== undefined && { otherLoad }),
   };
 }

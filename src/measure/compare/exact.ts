@@ -37,9 +37,13 @@ export interface OperationCounts {
 
 export function countOperations(generations: readonly WorkerSetResults[], plan: ComparePlan): OperationCounts {
   const shareKeys = contended(plan);
+  const roundsOf = (side: Side): readonly RoundCounts[] => [
+    ...windowsOf(generations, side),
+    ...generations.flatMap(({ untimed }) => untimed?.[side] ?? []),
+  ];
   return {
-    baseline: countsOf(windowsOf(generations, 'baseline'), shareKeys),
-    candidate: countsOf(windowsOf(generations, 'candidate'), shareKeys),
+    baseline: countsOf(roundsOf('baseline'), shareKeys),
+    candidate: countsOf(roundsOf('candidate'), shareKeys),
     comparable: !shareKeys,
   };
 }

@@ -75,10 +75,17 @@ function setupOf({ result: { environment }, run }: Point): string {
   const { cpu, cores, memoryBytes, os, node, lockbench, servers } = environment;
   const versions = [...new Set(servers.map(({ version }) => version))].sort();
   const machine = [cpu, cores, Math.round(memoryBytes / 2 ** 30), os.split(' ')[0], run.machines?.length];
-  return JSON.stringify([machine, node.split('.')[0], lockbench, versions, run.freeKey?.isLocal]);
+  return JSON.stringify([
+    machine,
+    node.split('.')[0],
+    lockbench,
+    versions,
+    run.freeKey?.isLocal,
+    run.freeKey?.isWatched,
+  ]);
 }
 
-/** Splits the runs into series with the same machine, software and options. Invalid runs belong to none. */
+/** Splits the runs into series with the same machine, software, options and kind of rounds. Invalid runs belong to none. */
 export function comparableSeries(points: readonly Point[]): readonly (readonly Point[])[] {
   const series: Point[][] = [];
   for (const point of points) {

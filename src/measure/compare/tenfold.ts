@@ -8,6 +8,8 @@ import { shownLoad } from '../../rules/load-options.js';
 import { slowdownOf, type Metric } from './evaluate.js';
 
 const times = 10;
+/** Watching a lock at full speed makes it up to this many times slower. */
+const watchingCost = 2.5;
 /** Smaller differences in µs are ignored. One stall of the machine can multiply a mean wait below this size. */
 const leastDifferenceUs = { freeLockUs: costKinds['cost.acquire'].by, meanWaitUs: 10_000 };
 
@@ -18,6 +20,12 @@ export function looksTenfoldSlower(metrics: readonly Metric[]): boolean {
 
 export function timesOf({ freeKey, waitUs, throughputHz }: RunResult): Record<StoredTime, number | null> {
   return { freeLockUs: freeKey?.acquireUs.p50 ?? null, meanWaitUs: waitUs.mean, throughputHz };
+}
+
+/** Returns whether only the stored run has the cost of watching in a time. Older results always have it. */
+export function wasSlowed(before: RunResult, now: RunResult, name: StoredTime): boolean {
+  const [old, current] = [before, now].map((run) => (name === 'freeLockUs' ? run.freeKey : run)?.isWatched);
+  return old !== false && current === false;
 }
 
 /** Returns the times that are ten times worse in `now`. A time is left out if a different load can explain that. */
@@ -33,7 +41,8 @@ export function tenfoldTimes(before: RunResult, now: RunResult): readonly Stored
   return names.filter((name) => {
     const [old, current] = [timesOf(before)[name], newTimes[name]];
     if (old === null || current === null) return false;
-    if (name === 'throughputHz') return old > 0 && old >= times * current;
-    return isRise({ times, by: leastDifferenceUs[name] }, old, current);
+    const factor = wasSlowed(before, now, name) ? times / watchingCost : times;
+    if (name === 'throughputHz') return old > 0 && old >= factor * current;
+    return isRise({ times: factor, by: leastDifferenceUs[name] }, old, current);
   });
 }

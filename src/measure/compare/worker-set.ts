@@ -3,9 +3,10 @@ import { LockbenchError } from '../../contract/index.js';
 import { cpuPressure, machineTimes } from '../../base/thread-times.js';
 import { summariseLatency } from '../record/hdr.js';
 import { mergedHistogram } from '../record/histogram.js';
-import { measureInTurns } from '../run/by-turns.js';
+import { isTimed } from '../run/lock-rounds.js';
 import type { MeasuredRound } from '../run/measure.js';
 import type { LockUnderTest } from '../run/servers-in-use.js';
+import { measurePhase } from '../run/timed-phase.js';
 import { warmUp } from '../run/warm-up.js';
 import { endWorkerSet, killWorkerSet, startWorkerSet, type WorkerSetPlan } from '../run/worker-set.js';
 import { summariseRound, type RoundCounts } from '../run/round-summary.js';
@@ -29,7 +30,7 @@ async function* roundsOfBoth(
   try {
     await warmUp(set);
     for (const phase of set.phases)
-      for await (const { lock, round } of measureInTurns(set, phase, isEnough))
+      for await (const { lock, round } of measurePhase(set, phase, isEnough))
         yield [lock === locks.baseline ? 'baseline' : 'candidate', round];
     await endWorkerSet(set);
   } catch (error) {
@@ -44,6 +45,7 @@ export async function measureBoth(plan: ComparedSetPlan): Promise<WorkerSetResul
   const timed: TimedPair[] = [];
   const waits: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
   const cycles: Record<Side, Float64Array[]> = { baseline: [], candidate: [] };
+  const untimed: Record<Side, RoundCounts[]> = { baseline: [], candidate: [] };
   let first: { readonly side: Side; readonly result: RoundCounts; readonly isDisturbed: boolean } | null = null;
   for await (const [side, round] of roundsOfBoth(plan, () => plan.isEnough(countedPairs(timed)))) {
     const [reason] = round.measured.lost;
@@ -53,6 +55,14 @@ export async function measureBoth(plan: ComparedSetPlan): Promise<WorkerSetResul
     const { result, histograms, cycles: own, standstillMs } = summariseRound(round);
     const isDisturbed = standstillMs > 0;
     plan.onClientOptions(side, round.clientOptions);
+    if (!isTimed(round.spec)) {
+      untimed[side].push(result);
+      if (round.spec.watching === 'counting') continue;
+      // The set begins again, with watched rounds.
+      for (const list of [timed, ...Object.values(waits), ...Object.values(cycles)]) list.length = 0;
+      first = null;
+      continue;
+    }
     if (!isDisturbed) {
       waits[side].push(histograms.wait);
       cycles[side].push(own);
@@ -71,6 +81,7 @@ export async function measureBoth(plan: ComparedSetPlan): Promise<WorkerSetResul
   const [baseline, candidate] = sides.map((side) => totalsOf(waits[side], cycles[side]));
   return {
     pairs: countedPairs(timed),
+    ...(sides.some((side) => untimed[side].length > 0) && { untimed }),
     acquireP99Us: { baseline: baseline.acquireP99Us, candidate: candidate.acquireP99Us },
     cycleP99Us: { baseline: baseline.cycleP99Us, candidate: candidate.cycleP99Us },
     totals: { baseline, candidate },
@@ -162,6 +173,8 @@ interface MachineNoise {
  */
 export interface WorkerSetResults {
   readonly pairs: readonly RoundPair[];
+  /** The rounds that count commands, and an unwatched round in which a request failed. Default: none */
+  readonly untimed?: Readonly<Record<Side, readonly RoundCounts[]>>;
   /** 99th percentile of the time to get the lock, in microseconds. Null if there are too few measured values. */
   readonly acquireP99Us: Readonly<Record<Side, number | null>>;
   /** 99th percentile of acquire time plus release time, in microseconds. */

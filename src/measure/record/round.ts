@@ -112,6 +112,13 @@ export interface Round extends Pick<RunResult, 'profile' | 'excerpts' | 'serialJ
   readonly interrupted: boolean;
   /** Missing if no other lock ran at the same time. A shared round is abandoned if the CPU gets busy. */
   readonly sharing?: 'together' | 'abandoned';
+  /**
+   * Missing for a watched round that is timed.
+   * - off: lockbench has followed neither the calls nor the commands
+   * - failed: like `off`, but a failed request has ended the round, and watched rounds replace it
+   * - counting: a short watched round, which counts the commands for the unwatched ones
+   */
+  readonly watching?: 'off' | 'failed' | 'counting' | undefined;
 }
 
 /** The workers' counters for one second of the measurement. Each array has one item for each worker. */

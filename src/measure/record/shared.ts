@@ -114,6 +114,8 @@ export const liveIndex = {
   keptBytes: 18,
   /** Index of the total time for which the worker waited for a core. It is updated with `busyMs`. */
   queuedNs: 19,
+  /** Index of a counter: errors, refusals and calls that never returned, since the start of the measurement. */
+  setbacks: 20,
 } as const;
 const liveLength = Object.keys(liveIndex).length;
 

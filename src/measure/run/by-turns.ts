@@ -14,6 +14,7 @@ import { summariseRound } from './round-summary.js';
 import { runRound } from './run-round.js';
 import type { LockUnderTest } from './servers-in-use.js';
 import { warmupMs } from './steady-state.js';
+import { isUnwatched, watchedPrefix } from './watching.js';
 import { roundBasisOf, type WorkerSet } from './worker-set.js';
 import { hasPhase, roundPlanOf } from '../../rules/round-plan.js';
 
@@ -34,24 +35,33 @@ export function showRate(observer: Observer, round: MeasuredRound): void {
  * @param at The index of the lock in `set.locks`.
  * @param turn How many rounds of this phase the lock has had with this set of workers.
  */
-export function roundSpecOf(set: WorkerSet, phase: Phase, at: number, turn: number): RoundSpec {
+export function roundSpecOf(
+  set: WorkerSet,
+  phase: Phase,
+  at: number,
+  turn: number,
+  watching: RoundSpec['watching'] = isUnwatched(set, phase) ? 'off' : undefined,
+): RoundSpec {
   const { plan, repeat, index, store, clock, observer, isRetry } = set;
   const { strategy, keyPrefix } = set.locks[at];
   const earlierSets = phase.generations * (repeat - 1) + index - (plan.generations - phase.generations);
   const round = earlierSets * phase.windows + turn + 1;
-  const folderName = `${keyPrefix.replace(':', '')}-${strategy.name}-${phase.name}-${round}${isRetry ? '-alone' : ''}`;
+  // A retry and the late-release phase use other keys, because earlier clients may still wait for the old ones.
+  const ofRetry = `${isRetry ? 'alone:' : ''}${watchedPrefix(set)}`;
+  const parts = [keyPrefix, strategy.name, phase.name, round, ofRetry, watching === 'counting' ? watching : ''];
+  const folderName = parts.join(':').split(':').filter(Boolean).join('-');
   return {
     ...roundBasisOf(set, at),
     ...(phase.name === 'free' && freeLoadOf(plan)),
     observer: clock.observe(observer, phase.name),
     plan: {
       ...roundPlanOf(plan, phase.name, strategy),
-      // A retry and the late-release phase use other keys, because earlier clients may still wait for the old ones.
-      keyPrefix: `${plan.keyPrefix}${keyPrefix}${phase.name === 'late' ? 'late:' : ''}${isRetry ? 'alone:' : ''}`,
+      keyPrefix: `${plan.keyPrefix}${keyPrefix}${phase.name === 'late' ? 'late:' : ''}${ofRetry}`,
       warmupMs: warmupMs(plan, set.phases, phase, turn),
     },
     phase: phase.name,
     round,
+    watching,
     secondsFolder: store.where,
     historyFolder: phase.name === 'free' ? null : store.historyFolder(folderName),
   };

@@ -7,7 +7,7 @@ import { unlessForbidden } from '../../servers/admin-commands.js';
 import type { Round } from '../record/round.js';
 import type { RunStore } from '../record/run-folder.js';
 import type { CollectedRound, ServersAfterRun } from './collect.js';
-import type { EvaluatedRound } from './lock-rounds.js';
+import { isTimed, type EvaluatedRound } from './lock-rounds.js';
 import type { MeasuredRound } from './measure.js';
 import type { Run } from './open-run.js';
 import type { LockTests } from './own-locks.js';
@@ -87,7 +87,8 @@ export async function* checkRecords(
     for (const round of own) {
       // Leftover keys are counted once, with the last round. They are not counted if the run took down a zone or the
       // primary, because the clients could not release their locks then.
-      const countsKeys = round === own.at(-1) && round.afterFault === undefined && !strategy.failover;
+      const countsKeys =
+        round === own.findLast(({ spec }) => isTimed(spec)) && round.afterFault === undefined && !strategy.failover;
       const faults = withoutUnusedServers(
         round.measured.faults,
         strategy,

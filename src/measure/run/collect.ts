@@ -74,6 +74,7 @@ export function collect(finished: MeasuredRound, afterRun: ServersAfterRun): Col
     measurement: spec.phase,
     round: spec.round,
     workerSet: spec.workerSet,
+    ...(spec.watching && { watching: spec.watching }),
     memory: stored.memory,
     history: { ...stored.history, faults },
     nodeNames: spec.servers.servers.map(({ name }) => name),

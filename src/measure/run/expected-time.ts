@@ -7,10 +7,12 @@ import { recoveryLimitMs, runsOfPlan } from '../../rules/failover-runs.js';
 import { longestSamplingMs } from '../../rules/limits.js';
 import { lightLoadTime } from './light-load.js';
 import { warmupMs } from './steady-state.js';
+import { countingMs, mayBeUnwatched } from './watching.js';
+import { sum } from '../../base/sum.js';
 
 export interface RunPart {
   /** `light` is the uncontended acquire of a single client. */
-  readonly name: Measurement['name'] | 'setup' | 'warmup' | 'light' | 'report';
+  readonly name: Measurement['name'] | 'setup' | 'warmup' | 'counting' | 'light' | 'report';
   readonly count: number;
   readonly each: TimeRange;
 }
@@ -51,9 +53,15 @@ export function partsOf(plan: Plan): readonly RunPart[] {
   // With faults, each lock runs on servers of its own. So does each application test.
   const groups = faults.length > 0 || plan.comparesApps ? runs : repeat;
   const free = measurements.find(({ name }) => name === 'free');
+  const unwatched = measurements.filter((one) => mayBeUnwatched(plan, one, strategies));
   return [
     { name: 'setup', count: groups, each: repeated(sumOfRanges(strategies.map(setupTime)), repeat / groups) },
     { name: 'warmup', count: runs * generations, each: [Math.min(1000, steadyLimitMs), Math.min(5000, steadyLimitMs)] },
+    {
+      name: 'counting',
+      count: runs * sum(unwatched, (one) => one.generations),
+      each: sumOfRanges([switchTime, exactly(countingMs)]),
+    },
     { name: 'light', count: groups * (free?.generations ?? 0), each: lightLoadTime(plan, runs / groups) },
     ...measurements.map((one) => ({
       name: one.name,

@@ -31,28 +31,44 @@ export interface LockRounds {
   readonly lateRelease: readonly EvaluatedRound[];
   /** The abandoned rounds that had a violation. Default: none */
   readonly abandoned?: readonly EvaluatedRound[];
+  /** The rounds that count commands, and unwatched ones that watched ones have replaced. Default: none */
+  readonly untimed?: readonly EvaluatedRound[];
 }
 
 export const noRounds: LockRounds = { timed: [], lateRelease: [] };
 
-/** Returns the verdicts of a round that count for the run. Of an abandoned round, only the violations do. */
-export const countedVerdicts = ({ sharing }: Pick<Round, 'sharing'>, all: readonly Verdict[]): readonly Verdict[] =>
-  sharing === 'abandoned' ? all.filter(isViolation) : all;
+type Purpose = Pick<Round, 'sharing' | 'watching'>;
+
+/** Returns false for a round that was cut short, or only counts commands. */
+export const isTimed = ({ sharing, watching }: Purpose): boolean =>
+  sharing !== 'abandoned' && watching !== 'failed' && watching !== 'counting';
+
+/** Returns the verdicts of a round that count for the run. Of a round that is not timed, only the violations do. */
+export const countedVerdicts = (round: Purpose, all: readonly Verdict[]): readonly Verdict[] =>
+  isTimed(round) ? all : all.filter(isViolation);
 
 export function withRound(rounds: LockRounds, added: EvaluatedRound): LockRounds {
+  const verdicts = countedVerdicts(added.round, added.verdicts);
   if (added.round.sharing === 'abandoned') {
-    const verdicts = countedVerdicts(added.round, added.verdicts);
     const { abandoned = [] } = rounds;
     return verdicts.length === 0 ? rounds : { ...rounds, abandoned: [...abandoned, { ...added, verdicts }] };
   }
+  if (!isTimed(added.round)) return { ...rounds, untimed: [...(rounds.untimed ?? []), { ...added, verdicts }] };
   return added.round.measurement === 'late'
     ? { ...rounds, lateRelease: [...rounds.lateRelease, added] }
     : { ...rounds, timed: [...rounds.timed, added] };
 }
 
+/** Takes the unwatched rounds out of the statistics of speed. Their checks still count. */
+export function withoutUnwatched({ timed, untimed = [], ...others }: LockRounds): LockRounds {
+  const { off = [], on = [] } = Object.groupBy(timed, ({ round }) => (round.watching === 'off' ? 'off' : 'on'));
+  return { ...others, timed: on, untimed: [...untimed, ...off] };
+}
+
 /** Returns the rounds of all kinds, for the checks and the stored files. */
-export const allRoundsOf = ({ timed, lateRelease, abandoned = [] }: LockRounds): readonly EvaluatedRound[] => [
-  ...timed,
-  ...lateRelease,
-  ...abandoned,
-];
+export const allRoundsOf = ({
+  timed,
+  lateRelease,
+  abandoned = [],
+  untimed = [],
+}: LockRounds): readonly EvaluatedRound[] => [...timed, ...lateRelease, ...abandoned, ...untimed];

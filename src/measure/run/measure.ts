@@ -20,6 +20,7 @@ import { drainOf } from '../../rules/drain.js';
 import { ConnectionWatch } from './live/connection-watch.js';
 import type { RoundPlan } from '../../rules/round-plan.js';
 import { sum } from '../../base/sum.js';
+import { hasSetbacks } from './watching.js';
 
 const pollMs = 20;
 /** If the last requests take longer than this many ms to finish, the progress line says so. */
@@ -162,7 +163,11 @@ async function watchClients({ spec, shared, workerPool, watcher, failover }: Rou
   const leader = watchLeader(spec);
   const columns = shared.workers.map(workerColumns);
   const total = (index: number): number => sum(columns, ({ live }) => live[index]);
-  const isOver = (): boolean => signal.aborted || allGranted(plan, shared) || failover?.mayEnd === true;
+  const isOver = (): boolean =>
+    signal.aborted ||
+    allGranted(plan, shared) ||
+    failover?.mayEnd === true ||
+    (spec.watching === 'off' && spec.round > 0 && hasSetbacks(shared));
   let ended = false;
   let reachedLimit = false;
   while (nowNs() < window[windowIndex.closeNs] && !workerPool.allWorkersEnded) {

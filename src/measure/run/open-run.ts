@@ -66,6 +66,7 @@ export async function openRun(given: Plan, options: BenchmarkOptions): Promise<R
     workload: await loadPlugin<Workload>('workload', given.workload),
     shape: await loadPlugin<LoadShape>('load shape', given.load),
     faults: await faultsOf(given),
+    watch: { isNeeded: false },
     machines: options.machines ?? null,
     ...(openApps && { apps: openApps(plan, observer, signal) }),
   };

@@ -1,11 +1,12 @@
 /** Measures the phases of a benchmark with one set of workers. */
 import { seededRandom, shuffled } from '../../base/random.js';
-import { measureInTurns } from './by-turns.js';
 import { lightTurns, measureLightLoad } from './light-load.js';
 import type { MeasuredRound } from './measure.js';
 import { type Sharing } from './run-options.js';
+import { measurePhase } from './timed-phase.js';
 import { measureTogether } from './together.js';
 import type { WorkerSet } from './worker-set.js';
+import { isTimed } from './lock-rounds.js';
 
 interface FinishedRound {
   readonly kind: 'round';
@@ -46,9 +47,9 @@ export async function* measurePhases(set: WorkerSet, sharing: Sharing = {}): Asy
     const lastRounds = new Map<string, MeasuredRound>();
     const isShared =
       phase.isConcurrent === true || (phase.queueWarmupMs !== undefined && sharing.inLongRound !== undefined);
-    const rounds = isShared ? measureTogether(set, phase, sharing) : measureInTurns(set, phase);
+    const rounds = isShared ? measureTogether(set, phase, sharing) : measurePhase(set, phase);
     for await (const { lock, round } of rounds) {
-      lastRounds.set(lock.strategy.label, round);
+      if (isTimed(round.spec)) lastRounds.set(lock.strategy.label, round);
       yield { kind: 'round', round };
     }
     if (phase.name === 'free') yield* await measureLightLoads(set, lastRounds);

@@ -12,6 +12,7 @@ import { contendersInZones } from '../../rules/zones.js';
 import type { CpuWatch } from './cpu-watch.js';
 import { sum } from '../../base/sum.js';
 import type { AppSteps } from './app-steps.js';
+import type { Watch } from './watching.js';
 
 /** One phase of a run, such as the contended one. Plans and results store it under the name "measurement". */
 export type Phase = Measurement;
@@ -25,6 +26,8 @@ export interface RoundSpec {
   readonly round: number;
   /** Counts the sets of workers, starting at 0 and continuing across repetitions. */
   readonly workerSet: number;
+  /** Missing for a watched round that is timed. */
+  readonly watching?: Round['watching'];
   readonly workload: Workload;
   readonly shape: LoadShape;
   /** Maximum number of clients in each worker that ask for locks. Default: all */
@@ -67,6 +70,7 @@ export interface BenchmarkContext {
   readonly workload: Workload;
   readonly shape: LoadShape;
   readonly faults: readonly Fault[];
+  readonly watch: Watch;
   /** The other machines that run the workers. Null if the workers run on this machine. */
   readonly machines: Machines | null;
   /** Missing in a benchmark of locks. */

@@ -2,12 +2,13 @@
 import type { ErrorTable, FreeKey, NodeFailure, Requests } from '../../contract/index.js';
 import { sumCounters, sumOfSent, mergeNodeFailures } from '../record/counters.js';
 import { mergedHistogram, quantileNs } from '../record/histogram.js';
-import { mergeHistograms, type Histograms } from '../record/round.js';
+import { mergeHistograms, type Histograms, type Round } from '../record/round.js';
 import { controlIndex, controlOf, liveIndex, windowIndex, workerColumns } from '../record/shared.js';
 import type { TripCounts, WorkerReport } from '../worker/protocol.js';
 import type { MeasuredRound } from './measure.js';
 import { requestsIn } from '../record/request-series.js';
 import { sum } from '../../base/sum.js';
+import { isTimed } from './lock-rounds.js';
 
 /**
  * The counts of one round. The field `locks` and the latencies cover only the measured time. The other counters also
@@ -58,7 +59,7 @@ export interface RoundSummary {
   readonly cycles: Float64Array;
 }
 
-export function summariseRound({ shared, measured }: MeasuredRound): RoundSummary {
+export function summariseRound({ spec, shared, measured }: MeasuredRound): RoundSummary {
   const { reports } = measured;
   const columns = shared.workers.map(workerColumns);
   const { window, words } = controlOf(shared);
@@ -66,6 +67,12 @@ export function summariseRound({ shared, measured }: MeasuredRound): RoundSummar
   const histograms = mergeHistograms(columns.map((worker) => worker.histograms));
   const cycles = mergedHistogram(columns.map((worker) => worker.cycles));
   const total = (of: (report: WorkerReport) => number): number => sum(reports, of);
+  const sent = (what: 'commands' | 'roundTrips'): number | null =>
+    sumOfSent(
+      reports.map((report) => report[what]),
+      grants,
+    );
+  const isCounted = spec.watching === undefined || spec.watching === 'counting';
   const result: RoundCounts = {
     windowMs: (window[windowIndex.closeNs] - window[windowIndex.openNs]) / 1e6,
     locks: columns.reduce((sum, { live }) => sum + live[liveIndex.grantsInWindow], 0),
@@ -79,14 +86,8 @@ export function summariseRound({ shared, measured }: MeasuredRound): RoundSummar
       ...(tooLate > 0 ? { tooLate } : {}),
     },
     nodeFailures: mergeNodeFailures(reports.map(({ nodeFailures }) => nodeFailures)),
-    commands: sumOfSent(
-      reports.map(({ commands }) => commands),
-      grants,
-    ),
-    roundTrips: sumOfSent(
-      reports.map(({ roundTrips }) => roundTrips),
-      grants,
-    ),
+    commands: isCounted ? sent('commands') : null,
+    roundTrips: isCounted ? sent('roundTrips') : null,
     violations: words[controlIndex.doubleGrants],
     unsettled: total(({ unsettled }) => unsettled),
     loopDelayMs: largest(reports.flatMap(({ eventLoopDelayMsMax }) => eventLoopDelayMsMax ?? [])),
@@ -97,13 +98,12 @@ export function summariseRound({ shared, measured }: MeasuredRound): RoundSummar
   const costs = {
     ...reports[0]?.trips,
     // If the lock's commands were not seen, it runs in another process or thread, whose CPU time is unknown.
-    clientCpuUs:
-      result.commands === null
-        ? null
-        : each(
-            total(({ cpuNs }) => (cpuNs ?? NaN) / 1000),
-            result.locks,
-          ),
+    clientCpuUs: reports.some(({ commands }) => commands === null)
+      ? null
+      : each(
+          total(({ cpuNs }) => (cpuNs ?? NaN) / 1000),
+          result.locks,
+        ),
     busiestServerCpuUs: each(1000 * (measured.busiestServerMs ?? NaN), grants),
   };
   const requests = requestsIn(reports.flatMap((report) => report.requests.flatMap(({ slots }) => slots)));
@@ -136,13 +136,16 @@ export class UncontendedResults {
   histograms: Histograms = mergeHistograms([]);
   readonly incidents: string[] = [];
   readonly errorTables: ErrorTable[] = [];
-  readonly costs: RoundCosts[] = [];
+  costs: RoundCosts[] = [];
+  /** The rounds that count commands, and unwatched ones that watched ones have replaced. */
+  readonly untimed: RoundCounts[] = [];
+  isUnwatched = false;
   #succeeded = 0;
   #failed = 0;
   /** Longest pause of lockbench in ms, if every round had a pause. Otherwise 0. */
   standstillMs = 0;
   /** Histograms of the times to get a lock under a light load, one for each set of workers. */
-  readonly lightLoads: Float64Array[] = [];
+  lightLoads: Float64Array[] = [];
 
   get failedShare(): number | null {
     const finished = this.#succeeded + this.#failed;
@@ -157,10 +160,18 @@ export class UncontendedResults {
     workerSet: number,
     { result, requests, costs, histograms, standstillMs }: RoundSummary,
     incidents: readonly string[],
+    watching?: Round['watching'],
   ): void {
-    this.costs.push(costs);
     this.#succeeded += requests.succeeded;
     this.#failed += requests.gaveUp + requests.failed;
+    if (!isTimed({ watching })) {
+      this.untimed.push(result);
+      this.incidents.push(...incidents);
+      this.costs.push({ ...costs, clientCpuUs: null, busiestServerCpuUs: null });
+      return;
+    }
+    this.costs.push(costs);
+    this.isUnwatched = watching === 'off';
     const isFirst = this.windows.length === 0;
     if (standstillMs > 0 && !isFirst && this.standstillMs === 0) return;
     if (standstillMs === 0 && this.standstillMs > 0) {
@@ -171,5 +182,18 @@ export class UncontendedResults {
     this.windows.push({ generation: workerSet, result });
     this.incidents.push(...incidents);
     this.histograms = mergeHistograms([this.histograms, histograms]);
+  }
+
+  /** Forgets the times of unwatched rounds, so that no figure mixes them with watched ones. */
+  dropUnwatched(): void {
+    if (!this.isUnwatched) return;
+    this.untimed.push(...this.windows.map(({ result }) => result));
+    [this.windows, this.costs, this.lightLoads] = [[], [], []];
+    [this.histograms, this.standstillMs, this.isUnwatched] = [mergeHistograms([]), 0, false];
+  }
+
+  /** The counts of all rounds, whether they were timed or not. */
+  get rounds(): readonly RoundCounts[] {
+    return [...this.windows.map(({ result }) => result), ...this.untimed];
   }
 }

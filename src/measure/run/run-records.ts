@@ -4,7 +4,7 @@ import { mergeErrorTables, noErrors } from '../record/error-kinds.js';
 import type { AppTests } from './app-steps.js';
 import type { Checked } from './check-records.js';
 import type { Rounds } from './conclude.js';
-import { noRounds, withRound, type LockRounds } from './lock-rounds.js';
+import { noRounds, withoutUnwatched, withRound, type LockRounds } from './lock-rounds.js';
 import type { MeasuredRound } from './measure.js';
 import type { LockTests } from './own-locks.js';
 import type { PhaseResult } from './phases.js';
@@ -77,6 +77,9 @@ export class RunRecords implements Rounds {
       const { library, version } = checked.clientOptions;
       if (typeof library === 'string' && typeof version === 'string') this.clients[library] = version;
     }
+    const timed = [...this.evaluated.values()].flatMap((rounds) => rounds.timed);
+    if (timed.every(({ round }) => round.watching === 'off')) return;
+    for (const [label, rounds] of this.evaluated) this.evaluated.set(label, withoutUnwatched(rounds));
   }
 
   #addLogLines({ spec: { strategy }, measured }: MeasuredRound): void {
@@ -85,11 +88,12 @@ export class RunRecords implements Rounds {
   }
 
   #addUncontended(round: MeasuredRound): void {
-    const { strategy, signal, workerSet } = round.spec;
+    const { strategy, signal, workerSet, watching } = round.spec;
     const summary = summariseRound(round);
     if (signal.aborted && (summary.result.locks === 0 || summary.result.windowMs < leastUncontendedMs)) return;
     const results = this.free.getOrInsertComputed(strategy.label, () => new UncontendedResults());
-    results.add(workerSet, summary, round.incidents);
+    if (watching === undefined) for (const ofLock of this.free.values()) ofLock.dropUnwatched();
+    results.add(workerSet, summary, round.incidents, watching);
     results.errorTables.push(round.errorTable);
   }
 }

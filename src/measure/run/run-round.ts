@@ -181,6 +181,7 @@ function tasksOf(spec: RoundSpec, shared: SharedBuffers, resource: ResourceProce
     markSecret: marking.secret,
     isTracedLater: phase === 'free' && faults.length > 0,
     ...(hasFailover(spec) && { probesOwnKeys: true }),
+    ...(spec.watching === 'off' && { isUnwatched: true }),
     ...(endsDuringFault && { endsDuringFault }),
     ...(mostContenders !== undefined && { mostContenders }),
     ...(sampledKeys !== undefined && { sampledKeys }),

@@ -17,7 +17,7 @@ import type { AppSteps } from './app-steps.js';
 import { hasNoRate } from '../metrics/run-validity.js';
 import { isUnanswered, counterNames, mergeNodeFailures, sentPerGrant } from '../record/counters.js';
 import { topologyWithoutFaults } from './servers-in-use.js';
-import { mergeErrors, type UncontendedResults, type RoundCounts } from './round-summary.js';
+import { mergeErrors, type UncontendedResults } from './round-summary.js';
 import { accountOf } from './outages/account.js';
 import type { Durability } from './durability.js';
 import { mergeHistograms, windowMs, type Round } from '../record/round.js';
@@ -53,7 +53,7 @@ export function summarise(
 ): RunResult {
   const { freeKey, freeLockUs } = uncontendedOf(free, plan.external[strategy.backend] === undefined);
   const freeIncidents = [...new Set(free?.incidents), ...standstillNote(freeKey)];
-  const { timed: rounds, lateRelease: late, abandoned = [] } = checked;
+  const { timed: rounds, lateRelease: late, abandoned = [], untimed = [] } = checked;
   const evaluated = allRoundsOf(checked).filter(({ round }) => isEvaluated(round));
   const histograms = mergeHistograms(rounds.map(({ histograms: one }) => one));
   const counters = Object.fromEntries(
@@ -66,9 +66,12 @@ export function summarise(
     rounds.find(({ round }) => round.course?.outages.some(({ silentServers }) => silentServers.length > 0)) ??
     rounds[0];
   const timed = rounds.map(({ round }) => round);
-  const combined = combineRounds(timed);
-  const requests = totalRequests(rounds);
-  const account = { ...accountOf(timed), ...trafficOfRun(timed) };
+  const isWatched = timed.every(({ watching }) => watching !== 'off');
+  const counted = isWatched ? timed : untimed.flatMap(({ round }) => (round.watching === 'counting' ? round : []));
+  const { commandsPerGrant, roundTripsPerGrant } = combineRounds(counted);
+  const combined = { ...combineRounds(timed), commandsPerGrant, roundTripsPerGrant };
+  const requests = withFailures(totalRequests(rounds), totalRequests(untimed));
+  const account = { ...accountOf(timed), ...trafficOfRun(counted) };
   const waits = waitsOf(plan, timed, histograms);
   const allKeys = { ...account, requests, histograms, incompleteWaits: incompleteWaits(timed, waits.waitCheck) };
   const faults = rounds.flatMap(({ round }) => round.history.faults);
@@ -113,6 +116,7 @@ export function summarise(
     waitMs: plan.waitMs,
     operations: plan.operations,
     durationMs,
+    isWatched,
     ...combined,
     requests,
     ...(hasNoRate({ grants: combined.grants, repeats, faults }) ? { throughputHz: null, handoffHz: null } : {}),
@@ -121,12 +125,12 @@ export function summarise(
     grantsInWindow: sum(rounds, ({ round }) => round.grantsInWindow),
     refused: { busy: known(counters.busy), tooLate: known(counters.tooLate), unreachable: known(counters.unreachable) },
     cancelled: counters.cancelled,
-    errors: errorsOf(strategy, rounds, free),
+    errors: errorsOf(strategy, [...rounds, ...untimed], free),
     nodeFailures: mergeNodeFailures([
-      ...rounds.map(({ round }) => round.nodeFailures),
+      ...[...rounds, ...untimed].map(({ round }) => round.nodeFailures),
       // Also include the servers' error replies from the uncontended and the late-release phase.
-      [...(free?.windows ?? []).map(({ result }) => result), ...late.map(({ round }) => round)].flatMap(
-        ({ nodeFailures }) => nodeFailures.filter((one) => !isUnanswered(one)),
+      [...(free?.rounds ?? []), ...late.map(({ round }) => round)].flatMap(({ nodeFailures }) =>
+        nodeFailures.filter((one) => !isUnanswered(one)),
       ),
     ]),
     errorTable: errorTableOf(errorTablesOf(checked, free), strategy.topology),
@@ -172,6 +176,7 @@ export function summarise(
     incidents: [
       ...freeIncidents,
       ...(abandoned.length > 0 ? ['the violations include those of a round that was abandoned on a busy CPU'] : []),
+      ...untimed.flatMap(({ round }) => round.incidents),
       ...rounds.flatMap(({ round }) =>
         round.incidents.map((text) => (rounds.length > 1 ? `round ${round.round}: ${text}` : text)),
       ),
@@ -208,15 +213,18 @@ function errorsOf(
   free: UncontendedResults | null,
 ): RunResult['errors'] {
   // An adapter's errors on uncontended keys are the clearest ones, because none of them can mean a busy key.
-  const uncontended = env === undefined ? [] : (free?.windows ?? []).map(({ result }) => result);
+  const uncontended = env === undefined ? [] : (free?.rounds ?? []);
   return mergeErrors([...rounds.map(({ round }) => round), ...uncontended]);
 }
 
 /** Returns the errors of all phases. From the late-release phase, only the servers' error replies count, because a correct lock may throw there. */
-function errorTablesOf({ timed, lateRelease }: LockRounds, free: UncontendedResults | null): readonly ErrorTable[] {
+function errorTablesOf(
+  { timed, lateRelease, untimed = [] }: LockRounds,
+  free: UncontendedResults | null,
+): readonly ErrorTable[] {
   const tableOf = ({ round }: EvaluatedRound): ErrorTable => round.errorTable;
   const replies = lateRelease.flatMap((one) => tableOf(one).kinds.filter(({ source }) => source === 'reply'));
-  return [...timed.map(tableOf), { kinds: replies, otherCount: 0 }, ...(free?.errorTables ?? [])];
+  return [...[...timed, ...untimed].map(tableOf), { kinds: replies, otherCount: 0 }, ...(free?.errorTables ?? [])];
 }
 
 function wasContended(rounds: readonly Round[]): boolean | null {
@@ -283,6 +291,16 @@ function totalRequests(rounds: readonly EvaluatedRound[]): Requests {
   };
 }
 
+/** Adds the failed requests of rounds that are not timed, so that measuring again hides no failure. */
+function withFailures(timed: Requests, { gaveUp, failed }: Requests): Requests {
+  return {
+    ...timed,
+    asked: timed.asked + gaveUp + failed,
+    gaveUp: timed.gaveUp + gaveUp,
+    failed: timed.failed + failed,
+  };
+}
+
 /**
  * Returns whether a round counts for the verdict. The late-release phase uses a very short TTL, which some locks and
  * servers reject. If such a round produced only errors, it does not count.
@@ -343,7 +361,7 @@ function standstillNote(freeKey: FreeKey | null): string[] {
 }
 
 function uncontendedOf(free: UncontendedResults | null, isLocal: boolean): Pick<RunResult, 'freeKey' | 'freeLockUs'> {
-  if (free === null) return { freeKey: null, freeLockUs: null };
+  if (free === null || free.windows.length === 0) return { freeKey: null, freeLockUs: null };
   return { freeKey: { ...summariseFreeKeys(free), isLocal }, freeLockUs: free.freeLockUs };
 }
 
@@ -353,27 +371,32 @@ function summariseFreeKeys({
   standstillMs,
   costs,
   failedShare,
+  rounds,
+  isUnwatched,
 }: UncontendedResults): Omit<FreeKey, 'isLocal'> {
   const costOf = (name: keyof (typeof costs)[number]): number | null => {
     const known = costs.flatMap((one) => one[name] ?? []);
     return known.length === 0 ? null : median(known);
   };
-  const total = (of: (window: RoundCounts) => number): number => sum(windows, ({ result }) => of(result));
-  const grants = total((window) => window.grants);
+  const grants = sum(windows, ({ result }) => result.grants);
   const ratesHz = windows.map(({ result }) => (result.locks * 1000) / result.windowMs);
   const throughputHz = median(ratesHz);
+  const counted = isUnwatched
+    ? rounds.filter(({ commands }) => commands !== null)
+    : windows.map(({ result }) => result);
   const perGrant = (what: 'commands' | 'roundTrips'): number | null =>
     sentPerGrant(
-      windows.map(({ result }) => result[what]),
-      grants,
+      counted.map((one) => one[what]),
+      sum(counted, (one) => one.grants),
     );
   return {
     throughputHz: throughputHz === 0 && grants > 0 ? null : throughputHz,
     acquireUs: summariseLatency(histograms.service),
     releaseUs: summariseLatency(histograms.release),
     grants,
-    failed: total(({ errors, refused }) => Object.values(errors).reduce((count, one) => count + one, refused)),
+    failed: sum(rounds, ({ errors, refused }) => Object.values(errors).reduce((count, one) => count + one, refused)),
     failedShare,
+    isWatched: !isUnwatched,
     commandsPerGrant: perGrant('commands'),
     roundTripsPerGrant: perGrant('roundTrips'),
     acquireWaits: costOf('acquireWaits'),

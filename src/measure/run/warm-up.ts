@@ -6,6 +6,7 @@ import type { RoundSpec } from './round-spec.js';
 import { summariseRound } from './round-summary.js';
 import { runRound } from './run-round.js';
 import { isSteady, sampleEveryMs } from './steady-state.js';
+import { isUnwatched, startsWatching, watchedPrefix } from './watching.js';
 import { roundBasisOf, type WorkerSet } from './worker-set.js';
 import { warmupPlanOf } from '../../rules/round-plan.js';
 
@@ -25,7 +26,10 @@ export function warmupRound(set: WorkerSet, at: number, durationMs = sampleEvery
   const { strategy, keyPrefix } = set.locks[at];
   return {
     ...roundBasisOf(set, at),
-    plan: { ...warmupPlanOf(plan, strategy, durationMs), keyPrefix: `${plan.keyPrefix}${keyPrefix}` },
+    plan: {
+      ...warmupPlanOf(plan, strategy, durationMs),
+      keyPrefix: `${plan.keyPrefix}${keyPrefix}${watchedPrefix(set)}`,
+    },
     shape: closed,
     ...(shape.open && { mostContenders: openWarmupContenders }),
     phase: 'free',
@@ -38,16 +42,18 @@ export function warmupRound(set: WorkerSet, at: number, durationMs = sampleEvery
 
 /**
  * Warms up one lock in many short rounds. V8 discards some optimised code the first few times that a round ends, and
- * this should happen before the measurement.
+ * this should happen before the measurement. Returns null if the run has switched to watched rounds.
  */
-async function warmUpLock(set: WorkerSet, at: number, limitMs: number): Promise<Warmup> {
+async function warmUpLock(set: WorkerSet, at: number, limitMs: number): Promise<Warmup | null> {
   const { plan, observer, clock, signal } = set;
   const startMs = nowMs();
-  const spec = warmupRound(set, at);
+  const spec: RoundSpec = { ...warmupRound(set, at), ...(isUnwatched(set, set.phases[0]) && { watching: 'off' }) };
   const warming = clock.observe(observer, 'warmup');
   const samples = [{ atMs: 0, locks: 0 }];
   while (!isSteady(samples) && nowMs() < startMs + limitMs && !signal.aborted) {
     const round = await runRound(spec);
+    // The first calls of a lock can fail while it connects.
+    if (samples.length > 1 && startsWatching(set, round)) return null;
     const { locks, windowMs } = summariseRound(round).result;
     const last = samples[samples.length - 1];
     samples.push({ atMs: last.atMs + windowMs, locks: last.locks + locks / plan.workers });
@@ -65,7 +71,10 @@ export async function warmUp(set: WorkerSet): Promise<readonly Warmup[]> {
     if (steadyLimitMs === undefined || set.signal.aborted) break;
     // Skip locks that are not released after the job, such as those for cron jobs. A warm-up would leave their keys
     // taken.
-    if (strategy.isKeptAfterJob !== true) warmups.push(await warmUpLock(set, at, steadyLimitMs));
+    if (strategy.isKeptAfterJob === true) continue;
+    const warmup = await warmUpLock(set, at, steadyLimitMs);
+    if (warmup === null) return warmUp(set);
+    warmups.push(warmup);
   }
   return warmups;
 }

@@ -8,7 +8,6 @@ import type { BackendName } from '../../contract/index.js';
 import { request } from '../../verify/virtual-time/resp.js';
 import { controlIndex, windowIndex } from '../record/shared.js';
 import { ActivityWatch } from './activity-watch.js';
-import { mayPauseIn } from './protocol.js';
 import { noteScripts } from '../../backends/shared/exchange-text.js';
 import { Exchanges } from '../../backends/shared/exchanges.js';
 
@@ -194,21 +193,6 @@ describe('the traffic that a worker reports', () => {
     expect(commandsOf(worker).filter((text) => text.startsWith('SET marked'))).toHaveLength(1);
   });
 
-  it('pauses in an uncontended round until an attempt fails, and still sees a command without a reply', () => {
-    const worker = workerOn();
-    worker.watch.nextRound(worker.control, true);
-    const client = worker.watch.addClient(0);
-    for (let at = 0; at < 1500; at += 1) job({ ...worker, client });
-    worker.watch.enters(client, 'acquiring');
-    worker.send('get p:0');
-    expect(worker.endAfter(2000).clients).toMatchObject([{ traffic: { kind: 'unanswered', command: 'GET KEY' } }]);
-    worker.watch.failed(client, null, false);
-    worker.read('$-1\r\n');
-    for (let at = 0; at < 1200; at += 1) job({ ...worker, client });
-    const { jobs, kinds } = ended(worker).profile!;
-    expect([jobs, kinds[0].count, kinds.at(-1)?.command]).toEqual([2200, 2200, 'GET']);
-  });
-
   it('is an empty profile without events if the lock sent no visible command', () => {
     const worker = workerOn();
     worker.traffic.commands = 0;
@@ -236,13 +220,4 @@ describe('the traffic that a worker reports', () => {
     }
     expect(commandsOf(worker).includes('GET marked → nil')).toBe(isKept);
   });
-});
-
-it('may pause only in an uncontended round without a fault', () => {
-  const rounds = [
-    { measurement: 'free' },
-    { measurement: 'free', endsDuringFault: true },
-    { measurement: 'hot' },
-  ] as const;
-  expect(rounds.map(mayPauseIn)).toEqual([true, false, false]);
 });

@@ -27,8 +27,6 @@ import { TrafficLog, type Step, type TrafficEvent } from './traffic-log.js';
 /** A client whose attempts fail counts as waiting only if its current attempt has taken this many ms. */
 const hangingMs = 1000;
 const longestCommand = 120;
-/** An uncontended round is no longer logged after this many jobs in a row. Its log would only slow the lock down. */
-const jobsBeforePause = 1000;
 
 /** The state of a worker at the end of the measurement. Each time is in ms before that end. */
 export interface WorkerActivity {
@@ -67,8 +65,6 @@ export class ActivityWatch implements ExchangeObserver {
   readonly #log = new TrafficLog();
   #counts: CommandCounts;
   #jobs = 0;
-  /** The jobs that may still start before the log and the profile pause. An attempt that fails ends the pause. */
-  #jobsLeft = Infinity;
   #hasSeenOverlap = false;
   #acquiredNs = -Infinity;
   #lastAnswered: Exchange | null = null;
@@ -88,9 +84,8 @@ export class ActivityWatch implements ExchangeObserver {
     this.#render = benchmarkRenderer(keyPrefix, durationsMs);
   }
 
-  nextRound(control: Pick<Control, 'window' | 'words'>, mayPause = false): this {
+  nextRound(control: Pick<Control, 'window' | 'words'>): this {
     this.control = control;
-    this.#jobsLeft = mayPause ? jobsBeforePause : Infinity;
     this.#log.nextRound();
     this.#counts = new CommandCounts(this.keyPrefix);
     [this.#clients, this.#jobs, this.#hasSeenOverlap, this.#atEnd] = [[], 0, false, null];
@@ -108,10 +103,8 @@ export class ActivityWatch implements ExchangeObserver {
     const ns = this.beforeChange();
     client.stage = stage;
     client.sinceNs = ns;
-    if (this.traffic !== null && this.#atEnd === null && this.#jobsLeft > 0) this.#logStep(client, ns);
-    else if (this.#jobsLeft <= 0) client.step = null;
+    if (this.traffic !== null && this.#atEnd === null) this.#logStep(client, ns);
     if (stage !== 'holding') return;
-    this.#jobsLeft -= 1;
     client.failed = null;
     this.#acquiredNs = ns;
   }
@@ -141,7 +134,6 @@ export class ActivityWatch implements ExchangeObserver {
   /** @param failure Null if the lock was busy. */
   failed(client: ClientState, failure: { readonly error: unknown } | null, willRetry: boolean): void {
     const startNs = client.sinceNs;
-    this.#jobsLeft = Infinity;
     this.enters(client, willRetry ? 'between attempts' : 'idle');
     client.failed = { startNs, failure };
     if (this.traffic === null || this.#atEnd !== null) return;
@@ -151,7 +143,7 @@ export class ActivityWatch implements ExchangeObserver {
 
   ended(exchange: Exchange): void {
     if (exchange.reply !== null && exchange.request !== null) this.#lastAnswered = exchange;
-    if (this.#atEnd !== null || this.#jobsLeft <= 0) return;
+    if (this.#atEnd !== null) return;
     this.#log.add(exchange);
     this.#counts.add(exchange, exchange.endNs >= this.control.window[windowIndex.openNs]);
   }

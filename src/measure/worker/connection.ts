@@ -26,7 +26,7 @@ import { loadAppPart } from '../../user-code/app-parts.js';
 import { logInto } from './lock-log.js';
 import { LockTraffic } from '../../backends/lock-traffic.js';
 import { TraceRecorder } from './trace-recorder.js';
-import { mayPauseIn, type WorkerReport, type WorkerTask } from './protocol.js';
+import type { WorkerReport, WorkerTask } from './protocol.js';
 import { realEnv } from './worker-context.js';
 import { inRealTime, withClientClock } from './client-clock-session.js';
 import type { CallMix } from './tally.js';
@@ -63,6 +63,8 @@ export interface Connection {
   /** Returns whether too few servers have worked since a time in ns. False or missing if lockbench cannot tell. */
   readonly hasLostServersSince?: (ns: number) => boolean;
   meter(): () => Usage;
+  /** Switches the counting and decoding of commands on or off. Call it while no client works. */
+  followCommands?(isOn: boolean): void;
   /** Starts to follow the calls and commands of a round. Missing in an application test. */
   watchActivity?(round: WorkerTask): ActivityWatch | undefined;
   /**
@@ -129,14 +131,17 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
       (opened.meter.commands > 0 && opened.isUp() && failures().length === 0),
     hasLostServersSince: (ns) => traffic?.hasLostServersSince(ns, layoutOf(strategy) === 'quorum') ?? false,
     useFirstServer: () => opened.useFirstServer?.(),
+    followCommands(isOn) {
+      for (const meter of [traffic, opened.meter]) meter?.follow?.(isOn);
+    },
     watchActivity(task) {
       const { shared, measurement } = task;
       const { keyPrefix, ttlMs, waitMs } = task.plan;
       // Without commands to follow, a watch would only slow down the uncontended phase.
-      if (traffic === null && measurement === 'free') return undefined;
+      if (task.isUnwatched === true || (traffic === null && measurement === 'free')) return undefined;
       const control = controlOf(shared);
       if (activity?.keyPrefix !== keyPrefix) activity = new ActivityWatch(control, keyPrefix, traffic, [ttlMs, waitMs]);
-      activity.nextRound(control, mayPauseIn(task));
+      activity.nextRound(control);
       if (traffic !== null) traffic.observer = activity;
       return activity;
     },

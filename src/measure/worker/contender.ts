@@ -1,6 +1,6 @@
 /**
- * A contender is a client that asks for the lock again and again. Only the method `run` uses `await`, because each
- * additional promise would slow down the measured operations.
+ * A contender is a client that asks for the lock again and again. The method `run` awaits the lock's calls itself,
+ * because each additional promise would slow down the measured operations.
  */
 import { InvalidStrategy } from '../../user-code/invalid-strategy.js';
 import {
@@ -25,6 +25,8 @@ import type { ClientState } from './activity-watch.js';
 import { ContenderLog, refusalErrors } from './contender-log.js';
 import type { ContenderResource, RecordedRequest, WorkerContext } from './worker-context.js';
 import type { ReleaseKind } from './tally.js';
+import { nextTurn } from '../../base/event-loop-turn.js';
+import { isTimerLate } from './watch.js';
 
 interface Schedule {
   readonly arrivals: Arrivals;
@@ -95,7 +97,7 @@ export class Contender {
 
   async run(): Promise<void> {
     const { context, schedule } = this;
-    const { triggers, ending } = context;
+    const { session, tally, triggers, ending, hasJobs } = context;
     const log = this.#log;
     while (!ending.cancelled) {
       const freeMs = log.freeNs / 1e6;
@@ -116,6 +118,7 @@ export class Contender {
         if (this.#isAbandoned) return;
         if (error instanceof InvalidStrategy) throw error;
         log.threw(error);
+        tally.setback();
         if (this.#state) context.activity?.failed(this.#state, { error }, false);
         if (triggers.active) triggers.ended('acquire', this.id, 'error');
         // Let other tasks run first. Otherwise, a strategy that always fails immediately would block the event loop.
@@ -123,10 +126,30 @@ export class Contender {
         continue;
       }
       if (this.#isAbandoned) return outcome.kind === 'granted' ? this.#giveBack(outcome.grant) : undefined;
-      const section = this.#handleOutcome(outcome);
-      // Yield after a refusal too, or a strategy that always refuses immediately would block the event loop.
-      await (section === null ? yieldTurn() : this.#workAndRelease(section));
-      if (this.#isAbandoned) return;
+      const enterNs = this.#handleOutcome(outcome);
+      if (outcome.kind !== 'granted') {
+        // Yield after a refusal too, or a strategy that always refuses immediately would block the event loop.
+        await yieldTurn();
+        if (this.#isAbandoned) return;
+        continue;
+      }
+      const { grant } = outcome;
+      if (!hasJobs) log.leaves(grant, Infinity);
+      else if (!(await this.#work(this.#enter(grant, enterNs)))) return this.#giveBack(grant);
+      let kind: ReleaseKind = 'error';
+      this.#enters('releasing');
+      try {
+        const released = await session.release(grant);
+        if (this.#isAbandoned) return;
+        kind = tally.released(released, log.measured);
+      } catch (error) {
+        if (this.#isAbandoned) return;
+        if (error instanceof InvalidStrategy) throw error;
+        tally.error('release', error, at.releaseErrors, log.measured);
+      }
+      this.#recordRelease(grant, kind);
+      // A job lets other tasks run. Without one, a lock that needs no server would block the event loop.
+      if (!hasJobs && isTimerLate(log.freeNs / 1e6)) await nextTurn();
     }
   }
 
@@ -146,9 +169,10 @@ export class Contender {
     return !this.schedule.open && this.#grants > 0 && !this.#wasRefused && this.context.triggers.waitsForFreeKey;
   }
 
-  async #workAndRelease(section: Section): Promise<void> {
+  /** Runs the job. Returns false if the benchmark has stopped recording this client in the meantime. */
+  async #work(section: Section): Promise<boolean> {
     const { context } = this;
-    const { session, workload, tally, expectedUpdates, triggers, cancel } = context;
+    const { workload, tally, expectedUpdates, triggers, cancel } = context;
     const { ttlMs, lateEvery } = context.plan;
     const { visit } = context.resource;
     const log = this.#log;
@@ -158,9 +182,9 @@ export class Contender {
       const sentNs = nowNs();
       log.entryConfirmed(await visit(), sentNs, section.grant);
     }
-    // If the lock never expires, `validUntilMs` is Infinity. Use the normal duration of a lease instead.
-    const endMs = Math.min(section.grant.validUntilMs, nowMs() + ttlMs);
     const releasesLate = lateEvery !== null && (this.#grants + this.id) % lateEvery === 0;
+    // If the lock never expires, `validUntilMs` is Infinity. Use the normal duration of a lease instead.
+    const endMs = releasesLate ? Math.min(section.grant.validUntilMs, nowMs() + ttlMs) : 0;
     if (releasesLate) section.guard.keepUntil(endMs);
     try {
       const updates = await workload.section(this.#resourceFor(section), section.guard, this.#visit);
@@ -171,22 +195,11 @@ export class Contender {
       tally.error('job', error, null, log.measured);
     }
     if (section.stopExtending !== null && (await section.stopExtending())) log.row.flags |= rowFlags.extended;
-    if (this.#isAbandoned) return this.#giveBack(section.grant);
+    if (this.#isAbandoned) return false;
     this.#leave(section);
     if (visit !== null) log.leaveConfirmed(await visit(), section.grant);
     if (releasesLate) await sleep(endMs + ttlMs / 2 - nowMs(), cancel);
-    let kind: ReleaseKind = 'error';
-    this.#enters('releasing');
-    try {
-      const released = await session.release(section.grant);
-      if (this.#isAbandoned) return;
-      kind = tally.released(released, log.measured);
-    } catch (error) {
-      if (this.#isAbandoned) return;
-      if (error instanceof InvalidStrategy) throw error;
-      tally.error('release', error, at.releaseErrors, log.measured);
-    }
-    this.#recordRelease(section, kind);
+    return true;
   }
 
   get isWaiting(): boolean {
@@ -232,6 +245,7 @@ export class Contender {
   }
 
   #failed(attempt: FailedAttempt, willRetry: boolean): void {
+    this.context.tally.setback();
     if (this.#state) this.context.activity?.failed(this.#state, failureOf(attempt), willRetry);
   }
 
@@ -242,8 +256,8 @@ export class Contender {
     triggers.sent('acquire-sent', { contender: this.id, key, grant: null, attempt });
   }
 
-  /** Returns the new critical section, or null if the lock was not granted. */
-  #handleOutcome(outcome: AcquireOutcome): Section | null {
+  /** Returns the current time, in ns. */
+  #handleOutcome(outcome: AcquireOutcome): number {
     const { triggers } = this.context;
     if (triggers.active) triggers.ended('acquire', this.id, outcome.kind === 'refused' ? outcome.why : outcome.kind);
     const endNs = this.#log.answered(outcome);
@@ -251,7 +265,7 @@ export class Contender {
     else if (outcome.kind === 'cancelled') this.#enters('idle');
     else this.#failed(outcome, false);
     this.#wasRefused = outcome.kind !== 'granted';
-    return outcome.kind === 'granted' ? this.#enter(outcome.grant, endNs) : null;
+    return endNs;
   }
 
   #enter(grant: Grant, enterNs: number): Section {
@@ -304,9 +318,10 @@ export class Contender {
     if (recorder !== null) recorder.step(leaveNs, String(key), grant.token, 'leaves');
   }
 
-  #recordRelease({ grant, key }: Section, kind: ReleaseKind): void {
-    const { triggers, recorder } = this.context;
-    if (recorder !== null) recorder.step(nowNs(), String(key), grant.token, releaseWords[kind]);
+  #recordRelease(grant: Grant, kind: ReleaseKind): void {
+    const { triggers, recorder, tally } = this.context;
+    if (kind !== 'released') tally.setback();
+    if (recorder !== null) recorder.step(nowNs(), String(this.#log.row.key), grant.token, releaseWords[kind]);
     if (triggers.active) triggers.ended('grant', this.id, kind);
     this.#log.releaseEnded(kind);
     this.#enters('idle');

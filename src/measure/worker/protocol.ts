@@ -59,6 +59,8 @@ export interface WorkerTask {
   /** Name of the measurement. It is part of the random seed, so each measurement uses different random numbers. */
   readonly measurement: Measurement['name'];
   readonly round: number;
+  /** True if the worker follows neither the calls nor the commands, and the clients have no job. Default: false */
+  readonly isUnwatched?: boolean;
   /** True if a later measurement needs a trace of the commands. */
   readonly isTracedLater?: boolean;
   /** See `RoundSpec.endsDuringFault`. */
@@ -235,9 +237,3 @@ export function blockThread(ms: number): void {
 }
 
 export type TripCounts = Partial<Pick<FreeKey, 'acquireWaits' | 'releaseWaits' | 'acquireRoundTrips'>>;
-
-/** Only an uncontended round without faults needs no log of all its commands. */
-export const mayPauseIn = ({
-  measurement,
-  endsDuringFault,
-}: Pick<WorkerTask, 'measurement' | 'endsDuringFault'>): boolean => measurement === 'free' && endsDuringFault !== true;

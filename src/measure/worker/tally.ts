@@ -133,6 +133,11 @@ export class Tally {
     if (outcome === outcomeIndex.open) live[liveIndex.unfinishedFromWarmup] += 1;
   }
 
+  /** Counts an error, a refusal or a call that never returned. The first calls of a lock can fail while it connects. */
+  setback(): void {
+    if (nowNs() >= this.control.window[windowIndex.openNs]) this.columns.live[liveIndex.setbacks] += 1;
+  }
+
   count(counter: number, measured: boolean, by = 1): void {
     this.columns.all[counter] += by;
     if (measured) this.columns.measured[counter] += by;
@@ -232,6 +237,7 @@ export class Tally {
   }
 
   notHandled(error: unknown, source: 'command' | 'connection' | 'app'): void {
+    this.setback();
     this.errorLog.thrown(null, error, 'unhandled');
     this.remarks.set('not handled', unhandledTexts[source]);
   }

@@ -48,6 +48,9 @@ let lastStallEndMs = -Infinity;
 
 const isTimerOverdue = (atMs: number): boolean => atMs - lastTimerMs > checkEveryMs + leastStallMs;
 
+/** Returns whether the event loop must run, so that the timer of `watchThread` stays on time. */
+export const isTimerLate = (atMs: number): boolean => atMs - lastTimerMs > checkEveryMs + 2;
+
 /** Returns true if this thread has stalled since `ms`. Also true after the measured time, when nothing would notice it. */
 export function mayHaveStalledSince(ms: number): boolean {
   return lastStallEndMs > ms || isTimerOverdue(nowMs());

@@ -130,6 +130,7 @@ export class WorkerRound {
     const { session, recorder } = connection;
     // After a leader election, clients end up on random servers. Move all to the first one, so that runs are comparable.
     if (task.endsDuringFault && task.measurement === 'free') connection.useFirstServer?.();
+    connection.followCommands?.(task.isUnwatched !== true);
     this.#takeUsage = connection.meter();
     const shape = await loadPlugin<LoadShape>('load shape', plan.load);
     const context = await openWorkerContext(
@@ -167,7 +168,9 @@ export class WorkerRound {
     const unsettled = task.endsDuringFault ? 0 : await connection.settle(() => this.waiting.size);
     const calls = connection.tallyCalls?.();
     const report = { ...this.#report(context), ...threadUsage, backlog, unsettled, ...(calls && { calls }) };
-    const isFirstFree = task.measurement === 'free' && plan.keyChoice === 'own' && task.round === 1 && task.index === 0;
+    // An unwatched round leaves this to the round that counts its commands.
+    const isFree = task.measurement === 'free' && plan.keyChoice === 'own' && task.isUnwatched !== true;
+    const isFirstFree = isFree && task.round === 1 && task.index === 0;
     // Counting round trips needs a free key. So skip it for locks that are not released after the job.
     const counted = isFirstFree &&
       !task.strategy.isKeptAfterJob && { trips: await countRoundTrips(connection, context) };
@@ -270,6 +273,7 @@ export class WorkerRound {
     // Some locks ignore the wait timeout and cannot be cancelled. Their waiting clients are not reported as hung.
     const waitsByItself = this.task.strategy.claims.honoursWaitTime === false;
     const hung = [...unfinished].filter(({ isWaiting }) => !(waitsByItself && isWaiting));
+    if (unfinished.size > 0) tally.setback();
     if (hung.length > 0) tally.hung(hung.length, hungLimitMs);
     for (const contender of unfinished) {
       if (hung.includes(contender)) contender.abandon();

@@ -37,6 +37,8 @@ import type { ActivityWatch } from './activity-watch.js';
 
 export interface WorkerContext {
   readonly plan: WorkerPlan;
+  /** False in an unwatched round, where a client releases its lock at once. */
+  readonly hasJobs: boolean;
   readonly nameOf: (key: number) => string;
   /** Returns the length of the next job in ms. Null if all jobs have the same length. */
   readonly nextJobMs: (() => number) | null;
@@ -110,6 +112,7 @@ export async function openWorkerContext(
   // List the fields explicitly, because objects that are created with the spread syntax (`...`) can be slower in V8.
   return {
     plan,
+    hasJobs: task.isUnwatched !== true,
     session,
     resource,
     triggers,
@@ -138,8 +141,8 @@ export async function openWorkerContext(
 }
 
 /** Built-in locks report a busy key as such. In the late-release phase, a lock may throw because it rejects the TTL. */
-function keyUsersOf({ plan, strategy, shared, measurement }: WorkerTask): KeyUsers | null {
-  if (!strategy.file || strategy.calls !== undefined || measurement === 'late') return null;
+function keyUsersOf({ plan, strategy, shared, measurement, isUnwatched }: WorkerTask): KeyUsers | null {
+  if (!strategy.file || isUnwatched || strategy.calls !== undefined || measurement === 'late') return null;
   // A worker process sees neither the clients of other workers, nor the keys that a crashed worker left behind.
   const sharesNoKeys = (plan.workers === 1 || plan.keyChoice === 'own') && plan.faults.length === 0;
   return new KeyUsers(shared, {

@@ -73,11 +73,11 @@ function rowsOf(
 }
 
 function tableOf(comparison: Comparison<StoredCheck>, baseline: StoredBaseline, run: RunResult): Table {
-  const { counts, costs, times, tenfold } = baseline;
+  const { counts, costs, times, tenfold, slowed } = baseline;
   const rows = rowsOf(comparison, baseline);
   const timedRow = (name: StoredTime, before: string, now: string): ChangeRow => ({
     label: timeLabels[name],
-    before,
+    before: slowed?.includes(name) && !tenfold?.includes(name) ? '-' : before,
     now,
     mark: tenfold?.includes(name) ? 'inconclusive' : 'same',
   });
@@ -96,12 +96,12 @@ function tableOf(comparison: Comparison<StoredCheck>, baseline: StoredBaseline, 
   return changeTable(`stored ${baseline.strategy}`, 'candidate', groups, baselineLimits(baseline, run));
 }
 
-function tenfoldTexts({ tenfold }: StoredBaseline): readonly string[] {
-  if (tenfold === undefined) return [];
-  const names = inWords(tenfold.map((name) => timeLabels[name]));
-  return [
-    `At least 10 times worse than in the stored run: ${names}. Separate runs cannot show whether the lock or the machine is the cause.`,
-  ];
+function timeTexts({ tenfold = [], slowed = [] }: StoredBaseline): readonly string[] {
+  const namesOf = (names: readonly StoredTime[]): string => inWords(names.map((name) => timeLabels[name]));
+  const worse = tenfold.some((name) => slowed.includes(name)) ? 'Possibly' : 'At least';
+  const tooSlow = `${worse} 10 times worse than in the stored run: ${namesOf(tenfold)}. Separate runs cannot show whether the lock or the machine is the cause.`;
+  const notComparable = `Not comparable: ${namesOf(slowed)}. lockbench itself slowed the lock in the stored run, so store a new one.`;
+  return [...(tenfold.length > 0 ? [tooSlow] : []), ...(slowed.length > 0 ? [notComparable] : [])];
 }
 
 function whyUncounted({ counts, costs }: StoredBaseline): readonly string[] {
@@ -156,7 +156,7 @@ export function withBaselineAnswer(page: Page, result: Result): Page {
   const comparison = comparisonOf(result);
   const rows = baselines.flatMap((one) => Object.values(rowsOf(comparison, one)).flat());
   const status = statusFor(result, comparison, rows, page);
-  const sentences = [...new Set(baselines.flatMap((one) => [...tenfoldTexts(one), ...whyUncounted(one)]))];
+  const sentences = [...new Set(baselines.flatMap((one) => [...timeTexts(one), ...whyUncounted(one)]))];
   if (status.verdict === 'PASS' && !baselines.every(hasComparedWait))
     sentences.push('Only uncontended counts were checked, so a slower lock can pass.');
   const blocks: Block[] = baselines.map((one, at) => tableOf(comparison, one, result.runs[at]));
@@ -179,7 +179,7 @@ export function baselineCases(result: Result, run = result.runs[0]): readonly Ju
   const own = ofKind(comparisonOf(result).checks, 'count', 'cost', 'whole').filter((one) => one.baseline === baseline);
   return own.map((check) => {
     if (check.kind === 'whole')
-      return caseOf(check, 'baseline', [...tenfoldTexts(baseline), ...whyUncounted(baseline)].join(' '));
+      return caseOf(check, 'baseline', [...timeTexts(baseline), ...whyUncounted(baseline)].join(' '));
     if (check.kind === 'count') return caseOf(check, 'baseline', changeText(check.change));
     const { label, before, now } = rowOf(check);
     return caseOf(check, 'baseline', `${label}: ${now}, and ${before} in the stored run`);

@@ -5,6 +5,7 @@ import { isMetricLowerBound } from '../../measure/metrics/exported.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { countText } from './further-tables.js';
+import { countedApart } from './traffic.js';
 
 type Part = Exclude<keyof WaitBreakdown, 'requests'> | 'otherUs';
 
@@ -85,5 +86,14 @@ export function contentionTables(all: readonly RunResult[]): readonly Table[] {
     ...(hasOthers ? ['other: requests that failed, were unfinished, or were added for an outage.'] : []),
   ];
   const rows = runs.map(({ strategy }) => ({ label: strategy }));
-  return [{ kind: 'table', isLeading: true, label: 'under load', rows, columns, remarks: hasBreakdown ? remarks : [] }];
+  return [
+    {
+      kind: 'table',
+      isLeading: true,
+      label: 'under load',
+      rows,
+      columns,
+      remarks: [...(hasBreakdown ? remarks : []), ...countedApart(runs)],
+    },
+  ];
 }

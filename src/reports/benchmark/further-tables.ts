@@ -11,6 +11,7 @@ import { failoverColumns } from './failover-table.js';
 import { outageColumns } from './outages.js';
 import { lossColumns, medianColumns } from './waits.js';
 import { afterFaultCell, throughputBeforeFault } from './zones.js';
+import { countedApart } from './traffic.js';
 
 export const countText = (count: number | null): string =>
   count === null ? noFigure : String(Number(count.toFixed(1)));
@@ -78,5 +79,5 @@ export function costTables(all: readonly RunResult[]): readonly Table[] {
       cells: cellsOf(({ freeKey }) => freeKey?.busiestServerCpuUs),
     },
   ];
-  return tableOf(runs, columns.filter(hasFigures));
+  return tableOf(runs, columns.filter(hasFigures), countedApart(runs.map(({ freeKey }) => freeKey)));
 }

@@ -147,7 +147,7 @@ function statementsAbout(label: string, points: readonly Point[]): Statements {
   const others = timed.flatMap((one) => one.others);
   if (all.length > 1)
     others.push(
-      `${label}: the runs form ${all.length} series that differ in machine, software or options. Timings are compared only within a series.`,
+      `${label}: the runs form ${all.length} series that differ in machine, software, options or method of timing. Timings are compared only within a series.`,
     );
   const counted = countedPoints(points).length;
   if (steps.length === 0 && counted > 1)
@@ -188,11 +188,16 @@ export function historyTrends(results: readonly Result[]): readonly Trend[] {
     ['Throughput', 'hz', times, throughputOf],
   ] as const;
   return charts.flatMap(([title, unit, hint, valueOf]) => {
+    // A curve of times must not fall just because lockbench has stopped watching the lock.
+    const isUnwatched = (run: RunResult): boolean =>
+      unit !== 'number' && (unit === 'hz' ? run : run.freeKey)?.isWatched === false;
     const curves = series.map(([label, points]) => ({
       label,
       detail: '',
       points: points.flatMap(({ result, run }) =>
-        valueOf(run) ? { x: byDate.indexOf(result), value: valueOf(run)! } : [],
+        valueOf(run) && isUnwatched(run) === isUnwatched(points.at(-1)!.run)
+          ? { x: byDate.indexOf(result), value: valueOf(run)! }
+          : [],
       ),
     }));
     const drawn = curves.filter(({ points }) => points.length > 1);

@@ -76,6 +76,7 @@ export function profileTables(runs: readonly RunResult[]): readonly Table[] {
       columns,
       remarks: [
         'refused: the reply said no, such as nil, 0, false or no row. mean reply: for one command.',
+        ...countedApart(runs),
         ...runs.flatMap(commonKeyTexts),
       ],
     },
@@ -128,4 +129,10 @@ export function excerptTraces(runs: readonly RunResult[]): readonly Trace[] {
     return excerpts.filter(({ kind }) => kind !== 'overlap' || hasTwoHolders).map((one) => traceOf(strategy, one));
   });
   return traces.map((trace, at) => ({ ...trace, ...(at === 0 ? { isLeading: true } : { isDetail: true }) }));
+}
+
+/** Returns the remark for a table with the commands of rounds that were not watched. */
+export function countedApart(phases: readonly (Pick<RunResult, 'isWatched'> | null)[]): readonly string[] {
+  const isApart = phases.some((phase) => phase?.isWatched === false);
+  return isApart ? ['Commands and round trips are counted in a short round of their own.'] : [];
 }
