@@ -1,4 +1,5 @@
 /** Known answers for the metrics of a default run. */
+import { median } from '../../src/base/statistics.js';
 import { formatNumber } from '../../src/base/units.js';
 import { costTables } from '../../src/reports/benchmark/further-tables.js';
 import { mainTable } from '../../src/reports/benchmark/main-table.js';
@@ -19,11 +20,13 @@ function threeLockRows(): readonly Row[] {
 
 const oneClient = '--strategy redlock -c 1 --key-choice own --hold 0 --think 0 --duration 3s';
 
+const pairs = 10;
+
 function freeLockRows(): readonly Row[] {
-  return Array.from({ length: 10 }, (_, at): Row => {
-    const { freeLockUs } = run('--strategy redlock');
-    return [`pair ${at + 1}`, run(oneClient).waitUs.p50 ?? NaN, freeLockUs ?? NaN];
-  });
+  const all = Array.from({ length: pairs }, () => [run('--strategy redlock').freeLockUs, run(oneClient).waitUs.p50]);
+  const expected = median(all.map(([, dedicated]) => Number(dedicated)));
+  const ratio = median(all.map(([usual, dedicated]) => Number(usual) / Number(dedicated)));
+  return [['uncontended acquire in µs', expected, expected * ratio]];
 }
 
 /** Returns the columns of a default run whose first cell is an uncontended value. */
@@ -78,8 +81,8 @@ export const firstScreenParts: Readonly<Record<string, Part>> = {
     title: 'Uncontended acquire with one client',
     isOwnAnswer: true,
     subject:
-      'A default run reports the median time of an uncontended acquire with one client. Does a dedicated run with one client give the same value? Each row is one pair of runs, in µs.',
-    method: `The measured value is from \`npm start\`. The expected value is the wait p50 of \`${oneClient}\`, which ran directly afterwards.`,
+      'A default run reports the median time of an uncontended acquire with one client. Does a dedicated run with one client give the same value?',
+    method: `The measured value is from \`npm start\`. The expected value is the wait p50 of \`${oneClient}\`, which ran directly afterwards. The ratio is the median of ${pairs} such pairs.`,
     rows: freeLockRows,
   },
   cpu: serverCpuPart,

@@ -1,80 +1,78 @@
-/** lockbench must not slow down the lock that it measures. */
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+/** lockbench must not slow down the lock that it measures, whether that is an adapter or a full strategy. */
+import { execFileSync } from 'node:child_process';
 import { startServer } from '../../src/backends/redis/client/testing.js';
-import { median, type Interval } from '../../src/base/statistics.js';
+import { median } from '../../src/base/statistics.js';
 import type { RunResult } from '../../src/contract/index.js';
-import { intervalText, pairedRatio, ratioInterval, shortRounds } from '../paired-ratio.js';
-import { freeKeys, lockbench, run, type Part, type Row } from './part.js';
+import { intervalText, ratioInterval } from '../paired-ratio.js';
+import { freeKeys, lockbench, warm, within, type Part, type Row, type Table, type Tolerance } from './part.js';
 
 const fileOf = (name: string): string => `./test-data/round-trips/${name}.mjs`;
-const load = `--env REDIS_URLS --workers 1 ${freeKeys} --stories 0 --duration ${shortRounds.duration}`;
-const allowed = 0.1;
-const plainTurns = 8;
+const load = `--workers 1 ${freeKeys} --stories 0 --warmup 2s --duration 1500ms`;
+const turns = 6;
+const locks = [
+  { name: '`SET NX PX`', adapter: fileOf('like-single'), full: fileOf('like-single-full') },
+  { name: '`redlock` 5', adapter: fileOf('redlock-5'), full: 'redlock-v5@profile=default,nodes=1' },
+];
+const asFast: Tolerance = { text: 'at least 95 %', holds: (expected, measured) => measured >= 0.95 * expected };
 
-/** Returns a row that misses only if the whole interval of its ratio lies beyond the tolerance. */
-function rowOf(what: string, expected: number, ratio: Interval): Row {
-  const holds = (): boolean => ratio.high >= 1 - allowed && ratio.low <= 1 + allowed;
-  return [`${what} (ratio ${intervalText(ratio)})`, expected, expected * ratio.estimate, { text: '10 %', holds }];
+interface Figures {
+  readonly rateHz: number;
+  readonly waitUs: number;
+  readonly cpuUs: number;
 }
 
-function pairRows(nodes: number, clients: number): readonly Row[] {
-  const builtIn = `redis-semaphore${nodes === 1 ? '' : '-redlock'}@profile=pipelined`;
-  const locks = [
-    builtIn,
-    ...['same-library', 'same-library-with-timer'].map((name) => `${fileOf(name)}@nodes=${nodes}`),
+type Turn = Readonly<Record<'script' | 'adapter' | 'full', Figures>>;
+
+function figuresOf({ throughputHz, waitUs, resources }: RunResult): Figures {
+  return { rateHz: Number(throughputHz), waitUs: Number(waitUs.p50), cpuUs: Number(resources.generatorUsPerCycle) };
+}
+
+function measureTurn({ adapter, full }: (typeof locks)[number], clients: number, port: number): Turn {
+  const words = [fileOf('plain-loop'), adapter, `redis://127.0.0.1:${port}`, String(clients)];
+  const script = JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' })) as Figures;
+  const { runs } = lockbench(`${adapter} ${full} ${load} -c ${clients} --redis 127.0.0.1:${port}`);
+  return { script, adapter: figuresOf(runs[0]), full: figuresOf(runs[1]) };
+}
+
+function rowsOf(name: string, all: readonly Turn[]): readonly Row[] {
+  const rowOf = (what: string, reference: keyof Turn, field: keyof Figures, tolerance: Tolerance): Row => {
+    const ratio = ratioInterval(all.map((turn) => turn.adapter[field] / turn[reference][field]));
+    const expected = median(all.map((turn) => turn[reference][field]));
+    return [`${name}: ${what} (ratio ${intervalText(ratio)})`, expected, expected * ratio.estimate, tolerance];
+  };
+  return [
+    rowOf('throughput against the script', 'script', 'rateHz', warm),
+    rowOf('median wait in µs against the script', 'script', 'waitUs', within(10)),
+    rowOf('throughput against the full strategy', 'full', 'rateHz', asFast),
   ];
-  const [library, ...adapters] = lockbench(
-    `${locks.join(' ')} ${load} -c ${clients} --repeat ${shortRounds.repeat}`,
-  ).runs;
-  return adapters.flatMap((adapter, at) => {
-    const name = `${nodes === 1 ? 'one server' : `${nodes} servers`}, ${clients} clients, ${at === 0 ? 'no timer' : 'a timer'}`;
-    const pair: [RunResult, RunResult] = [adapter, library];
-    return [
-      rowOf(
-        `${name}: throughput`,
-        Number(library.throughputHz),
-        pairedRatio(pair, (round) => round.throughputHz),
-      ),
-      rowOf(
-        `${name}: median wait in us`,
-        Number(library.waitUs.p50),
-        pairedRatio(pair, (round) => Number(round.waitUs.p50)),
-      ),
-    ];
-  });
 }
 
-async function plainRow(clients: number): Promise<Row> {
+async function table(): Promise<Table> {
   const server = await startServer();
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(() => server.stop());
-  const env = { REDIS_URLS: `redis://127.0.0.1:${server.endpoint.port}` };
-  const rates: (readonly [plain: number, measured: number])[] = [];
-  for (let turn = 0; turn < plainTurns; turn += 1) {
-    const { stdout } = await promisify(execFile)(process.execPath, [fileOf('plain-loop'), String(clients)], { env });
-    rates.push([Number(stdout), Number(run(`${fileOf('same-library')}@nodes=1 ${load} -c ${clients}`).throughputHz)]);
-  }
-  const ratio = ratioInterval(rates.map(([plain, measured]) => measured / plain));
-  return rowOf(`one server, ${clients} clients: throughput`, median(rates.map(([plain]) => plain)), ratio);
+  const measured = locks.flatMap((lock) =>
+    [1, 8, 64].map((clients) => ({
+      name: `${lock.name}, ${clients === 1 ? 'one client' : `${clients} clients`}`,
+      all: Array.from({ length: turns }, () => measureTurn(lock, clients, server.endpoint.port)),
+    })),
+  );
+  const cpuTimes = measured.map(({ name, all }) => {
+    const [adapter, script] = (['adapter', 'script'] as const).map((who) => median(all.map((turn) => turn[who].cpuUs)));
+    return `- ${name}: ${adapter.toFixed(0)} µs, and ${script.toFixed(0)} µs in the script`;
+  });
+  return {
+    rows: measured.flatMap(({ name, all }) => rowsOf(name, all)),
+    remark: `The client's CPU time for one acquire and release:\n\n${cpuTimes.join('\n')}`,
+  };
 }
-
-const rule = 'A row misses if the whole confidence interval of its ratio lies beyond the tolerance.';
 
 export const observerParts: Readonly<Record<string, Part>> = {
   plain: {
     title: 'An adapter against a plain script',
     subject:
-      'Does lockbench slow a lock down? The expected value is from a script that calls an adapter for redis-semaphore in a loop, and the measured value is from a benchmark of that adapter.',
-    method: `The script and the benchmark take ${plainTurns} turns each, with one key for each client. ${rule}`,
-    rows: async () => [await plainRow(64)],
-  },
-  adapter: {
-    title: 'A library as an adapter and built in',
-    isOwnAnswer: true,
-    subject:
-      'Does an adapter measure like the same lock built in? The expected value is from the built-in redis-semaphore, and the measured value is from an adapter for it, with and without an idle timer in its app.',
-    method: `The three locks take turns in ${shortRounds.repeat} sets of workers, with \`${load}\`. ${rule}`,
-    rows: () => [1, 5].flatMap((nodes) => [8, 64].flatMap((clients) => pairRows(nodes, clients))),
+      'Does lockbench slow a lock down? The measured value is from a benchmark of an adapter. The expected value is from a script that calls the same adapter in a loop, or from the same lock as a [full strategy](../../docs/full-strategy.md).',
+    method: `The script and the benchmark take ${turns} turns each, on one Redis server, with \`${load}\`. The adapter and the full strategy take turns within each benchmark. The ratio is the geometric mean of the turns, and its confidence interval is in the first column.`,
+    rows: table,
   },
 };

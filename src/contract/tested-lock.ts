@@ -22,6 +22,8 @@ export interface TestedLock extends StrategyPlan {
   readonly isKeptAfterJob?: boolean;
   /** True if a user's lock waits or retries by itself, and lockbench adds no retries. */
   readonly hasOnlyOwnRetries?: boolean;
+  /** True if the search with faults has tested all of a user's lock, and found no bug. */
+  readonly hasPassedSearch?: boolean;
   /** The variant of the fault `failover` that this lock gets. Missing without that fault. */
   readonly failover?: FailoverRun;
 }

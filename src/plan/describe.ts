@@ -81,7 +81,7 @@ function lateLines({ measurements, strategies }: Plan): string[] {
     leastTtlMs > ttlMs ? [`${label}: ${formatSettingMs(leastTtlMs)}`] : [],
   );
   return [
-    `late-release phase: tests releasing after the lease has expired, with TTL ${formatSettingMs(ttlMs)}${longer.length === 0 ? '' : ` (${longer.join(', ')})`}`,
+    `late-release phase: tests releasing after the lease has expired, with TTL ${formatSettingMs(ttlMs)}${longer.length === 0 ? '' : ` (${longer.join(', ')})`}${strategies.some(({ env }) => env !== undefined) ? ', unless the search for bugs has done so' : ''}`,
   ];
 }
 

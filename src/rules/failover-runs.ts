@@ -10,8 +10,10 @@ const electionTimerMs = 1200;
 
 export const isFailover = ({ name }: Pick<FaultPlan, 'name'>): boolean => name === 'failover';
 
-/** Returns how long a lock must fail on working servers before it counts as not recovered. */
-export const recoveryLimitMs = (ttlMs: number): number => ttlMs + 10_000;
+/** Returns how long a lock must fail before it counts as not recovered. With one server, there is no other to find. */
+export function recoveryLimitMs(ttlMs: number, topology?: Pick<Topology, 'nodes' | 'replicas'>): number {
+  return ttlMs + (topology?.nodes === 1 && topology.replicas === 0 ? 2000 : 10_000);
+}
 
 export function failoverTimerMs({ kind, timerMs }: Topology): number {
   return timerMs ?? (kind === 'replicated' ? hostedTimerMs : electionTimerMs);

@@ -1,6 +1,6 @@
 /** Derives the settings of one round from the plan of a run, and from those the part that a worker gets. */
 import { omit } from '../base/omit.js';
-import type { Measurement, Plan, StrategyPlan } from '../contract/index.js';
+import type { Measurement, Plan, StrategyPlan, TestedLock } from '../contract/index.js';
 import { freeKeySettings } from './keys.js';
 import { leaseFieldsOf, leaseMsOf, withTimeForLease } from './own-lease.js';
 
@@ -64,9 +64,15 @@ export function roundPlanOf(plan: Plan, name: Measurement['name'], lock: LockLim
   return { ...own, ...lease, durationMs };
 }
 
-/** Returns false for the late-release phase of a lock with a longer lease, which no holder could outlast in that time. */
-export function hasPhase({ name, settings: { ttlMs = 0 } }: Measurement, lock: Pick<LockLimits, 'leases'>): boolean {
-  return name !== 'late' || leaseMsOf(lock, ttlMs) <= ttlMs;
+/**
+ * Returns false for the late-release phase of a lock that has passed that case in the search, or that has a longer
+ * lease, which no holder could outlast in that time.
+ */
+export function hasPhase(
+  { name, settings: { ttlMs = 0 } }: Measurement,
+  lock: Pick<TestedLock, 'leases' | 'hasPassedSearch'>,
+): boolean {
+  return name !== 'late' || (lock.hasPassedSearch !== true && leaseMsOf(lock, ttlMs) <= ttlMs);
 }
 
 /** Returns the settings of a warm-up round, in which each client acquires its own key at full speed, without faults. */

@@ -41,11 +41,12 @@ export function appliesTo({ topology }: ScorecardRow, name: Mitigation['name']):
 async function tryMitigation(plan: MitigationPlan): Promise<Mitigation | null> {
   const without = await plan.without();
   if (without?.outcome !== 'BROKEN') return null;
-  const mitigated = await plan.with(without);
+  // The test of the price is the longest of all, so it does not wait to see whether the mitigation helps.
+  const [mitigated, price] = await Promise.all([plan.with(without), plan.price?.()]);
   if (mitigated === undefined) return null;
   const mitigation = { name: plan.name, against: plan.against, without, with: mitigated };
   if (!hasHelped(mitigation)) return mitigation;
-  const [limit, price] = await Promise.all([plan.limit?.(), plan.price?.()]);
+  const limit = await plan.limit?.();
   return { ...mitigation, ...(price && { price }), ...(limit && { limit }) };
 }
 

@@ -10,7 +10,7 @@ import { currentFault, currentStepText, type StoredFault } from './version-1-nam
 /** The part of a round that the checks need. Its measured values are read from `summary.json`. */
 export type RecordedRound = Pick<
   Round,
-  'strategy' | 'measurement' | 'round' | 'history' | 'memory' | 'nodeNames' | 'nodeFailures' | 'sharing'
+  'strategy' | 'measurement' | 'round' | 'history' | 'memory' | 'nodeNames' | 'nodeFailures' | 'sharing' | 'watching'
 >;
 
 /** The content of `round.json`. */
@@ -52,10 +52,11 @@ function storedRound(folder: string): StoredRound {
 
 export function currentRound(stored: RoundFile): RecordedRound {
   // Version 1 had a single phase.
-  const { strategy, measurement = 'chosen', round, memory, nodeNames, nodeFailures, sharing } = stored;
+  const { strategy, measurement = 'chosen', round, memory, nodeNames, nodeFailures, sharing, watching } = stored;
   const { disturbances = [], doubts = [], faults } = stored.history;
   const history = { ...stored.history, disturbances, doubts, faults: faults.map(currentFault) };
-  return { strategy, measurement, round, history, memory, nodeNames, nodeFailures, ...(sharing && { sharing }) };
+  const purpose = { ...(sharing && { sharing }), ...(watching && { watching }) };
+  return { strategy, measurement, round, history, memory, nodeNames, nodeFailures, ...purpose };
 }
 
 /** Removes the client's name from a step of version 1, such as "w0.3 granted", because the diagrams add it. */

@@ -16,6 +16,7 @@ import {
   type StrategyEnv,
 } from '../../src/contract/index.js';
 import { Lease, letGo } from '../shared/lease.js';
+import { RunningCalls } from '../shared/running-calls.js';
 
 export type LibraryResult<L> =
   LibraryGrant<L> | { readonly kind: 'lost'; readonly tries: number; readonly why?: RefusedWhy };
@@ -88,8 +89,7 @@ const unanswered: Failure = {
 
 export class LibrarySession<L> implements LockSession {
   readonly extend?: (grant: Grant, ttlMs: number) => Promise<ExtendOutcome>;
-  readonly #runningCalls = new Set<Promise<unknown>>();
-  #peak = 0;
+  readonly #calls = new RunningCalls();
 
   constructor(
     private readonly servers: LibraryServers,
@@ -105,8 +105,9 @@ export class LibrarySession<L> implements LockSession {
     const startMs = env.nowMs();
     const failedBefore = servers.failedCommands();
     let result: LibraryResult<L>;
+    this.#calls.begins();
     try {
-      result = await this.#track(peer.acquire(key, { ...request, startMs }));
+      result = await peer.acquire(key, { ...request, startMs });
     } catch (error) {
       if (request.cancel.cancelled) return { kind: 'cancelled', tries: 1 };
       const failure = servers.failureOf(error);
@@ -114,6 +115,8 @@ export class LibrarySession<L> implements LockSession {
       if (failure.fate === 'maybe-executed') return { kind: 'unknown', failure, tries: 1 };
       env.onFailure?.('acquire', failure);
       return { kind: 'refused', why: 'unreachable', tries: 1 };
+    } finally {
+      this.#calls.ended();
     }
     if (result.kind === 'lost') {
       if (request.cancel.cancelled) return { kind: 'cancelled', tries: result.tries };
@@ -147,8 +150,9 @@ export class LibrarySession<L> implements LockSession {
     const isOver = lease.hasEnded(this.env.nowMs());
     letGo(grant);
     const hasFailed = this.#watchFailures();
+    this.#calls.begins();
     try {
-      const result = await this.#track(this.peer.release(lease.lock));
+      const result = await this.peer.release(lease.lock);
       if (result === 'not-reported') return { kind: isOver ? 'lost' : 'released' };
       if (result === 'released') return { kind: result };
       if (result === 'unknown') return { kind: result, failure: unanswered };
@@ -156,6 +160,8 @@ export class LibrarySession<L> implements LockSession {
       const failure = this.servers.failureOf(error);
       if (failure === null) throw error;
       return { kind: 'unknown', failure };
+    } finally {
+      this.#calls.ended();
     }
     // The library could not release the lock. If no command has failed, the lock was already gone.
     if (!hasFailed()) return { kind: 'lost' };
@@ -165,13 +171,16 @@ export class LibrarySession<L> implements LockSession {
   async #extend(lease: LibraryLease<L>, ttlMs: number): Promise<ExtendOutcome> {
     const hasFailed = this.#watchFailures();
     let result: number | null | 'refused';
+    this.#calls.begins();
     try {
-      result = await this.#track(this.peer.extend!(lease, ttlMs));
+      result = await this.peer.extend!(lease, ttlMs);
     } catch (error) {
       const failure = this.servers.failureOf(error);
       if (failure === null) throw error;
       this.env.onFailure?.('extend', failure);
       return { kind: 'unknown' };
+    } finally {
+      this.#calls.ended();
     }
     if (result === 'refused') return { kind: 'refused' };
     if (result !== null) {
@@ -184,23 +193,15 @@ export class LibrarySession<L> implements LockSession {
   }
 
   async quiesce(): Promise<void> {
-    await Promise.allSettled(this.#runningCalls);
+    await this.#calls.allEnded();
     await this.servers.answered();
   }
 
   backlog(): Backlog {
-    return { pending: this.#runningCalls.size, peak: this.#peak, dropped: 0 };
+    return this.#calls.backlog();
   }
 
   async close(): Promise<void> {
     await this.peer.close?.();
-  }
-
-  #track<T>(call: Promise<T>): Promise<T> {
-    this.#runningCalls.add(call);
-    this.#peak = Math.max(this.#peak, this.#runningCalls.size);
-    const ended = (): void => void this.#runningCalls.delete(call);
-    call.then(ended, ended);
-    return call;
   }
 }

@@ -28,6 +28,7 @@ import { letGo } from './lease.js';
 import { ModuleLease } from './module-lease.js';
 import { RenewedLeases } from './renewed-leases.js';
 import { lockServersAt } from '../../src/backends/registry.js';
+import { RunningCalls } from './running-calls.js';
 
 /**
  * If an acquire takes longer than this fraction of the TTL, the client has probably waited for a busy lock. The start
@@ -130,10 +131,7 @@ export class ModuleSession implements AdapterSession {
   readonly clientOptions: Readonly<Record<string, unknown>>;
   readonly hasOwnConnections = true;
   readonly #held = new Set<ModuleLease>();
-  /** The number of the lock's calls that have not returned. */
-  #pending = 0;
-  #peak = 0;
-  #idle: PromiseWithResolvers<void> | null = null;
+  readonly #calls = new RunningCalls();
 
   constructor(
     private readonly lock: HandleLock | ProgramLock,
@@ -156,13 +154,13 @@ export class ModuleSession implements AdapterSession {
 
   async #try(key: string, request: AcquireRequest, startMs: number, deadlineMs: number): Promise<Try> {
     let lock: unknown;
-    this.#begins();
+    this.#calls.begins();
     try {
       lock = await this.lock.acquire(key, request.givenTtlMs ?? request.ttlMs, Math.max(0, deadlineMs - startMs));
     } catch (error) {
       return { kind: 'unknown', failure: failureOf(error) };
     } finally {
-      this.#ended();
+      this.#calls.ended();
     }
     if (!lock) return { kind: 'refused', why: 'busy' };
     const decidedMs = this.env.nowMs();
@@ -193,7 +191,7 @@ export class ModuleSession implements AdapterSession {
     letGo(grant);
     this.#held.delete(lease);
     this.leases?.forget(lease);
-    this.#begins();
+    this.#calls.begins();
     try {
       const answer = await this.lock.release(lease.handle);
       const isLost = isProgram(this.lock) ? (answer as { lost: boolean }).lost : isOver;
@@ -201,21 +199,21 @@ export class ModuleSession implements AdapterSession {
     } catch (error) {
       return { kind: 'unknown', failure: failureOf(error) };
     } finally {
-      this.#ended();
+      this.#calls.ended();
     }
   }
 
   async #extend(lease: ModuleLease, ttlMs: number): Promise<ExtendOutcome> {
     const startMs = this.env.nowMs();
     let isExtended: unknown;
-    this.#begins();
+    this.#calls.begins();
     try {
       isExtended = await this.lock.extend!(lease.handle, lease.givenTtlMs ?? ttlMs);
     } catch (error) {
       this.env.onFailure?.('extend', failureOf(error));
       return { kind: 'unknown' };
     } finally {
-      this.#ended();
+      this.#calls.ended();
     }
     if (!isExtended) {
       lease.lose();
@@ -237,28 +235,16 @@ export class ModuleSession implements AdapterSession {
     }
   }
 
-  async quiesce(): Promise<void> {
-    if (this.#pending > 0) await (this.#idle ??= Promise.withResolvers()).promise;
+  quiesce(): Promise<void> {
+    return this.#calls.allEnded();
   }
 
   backlog(): Backlog {
-    return { pending: this.#pending, peak: this.#peak, dropped: 0 };
+    return this.#calls.backlog();
   }
 
   async close(): Promise<void> {
     await this.lock.close?.();
-  }
-
-  #begins(): void {
-    this.#pending += 1;
-    this.#peak = Math.max(this.#peak, this.#pending);
-  }
-
-  #ended(): void {
-    this.#pending -= 1;
-    if (this.#pending > 0) return;
-    this.#idle?.resolve();
-    this.#idle = null;
   }
 }
 

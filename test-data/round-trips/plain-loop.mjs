@@ -1,16 +1,25 @@
-// node plain-loop.mjs CLIENTS: prints the acquires per second of same-library.mjs without lockbench.
-import { acquire, close, release } from './same-library.mjs';
+// node plain-loop.mjs ADAPTER URL CLIENTS: measures an adapter without lockbench, and prints the result as JSON.
+import { createHistogram } from 'node:perf_hooks';
+import { pathToFileURL } from 'node:url';
 
-async function rateFor(ms) {
-  const startMs = performance.now();
-  let count = 0;
+const [file, url, clients] = process.argv.slice(2);
+const lock = (await import(pathToFileURL(file))).default({ urls: [url] });
+
+async function measure(ms) {
+  const waits = createHistogram();
+  const [cpu, endMs] = [process.cpuUsage(), performance.now() + ms];
   const client = async (_, at) => {
-    for (; performance.now() - startMs < ms; count += 1) await release(await acquire(`key-${at}`, 2000));
+    for (let startMs = performance.now(); startMs < endMs; startMs = performance.now()) {
+      const held = await lock.acquire(`plain:${at}`, 2000);
+      waits.record(Math.ceil((performance.now() - startMs) * 1000));
+      await lock.release(held);
+    }
   };
-  await Promise.all(Array.from({ length: Number(process.argv[2]) }, client));
-  return (1000 * count) / (performance.now() - startMs);
+  await Promise.all(Array.from({ length: Number(clients) }, client));
+  const { user, system } = process.cpuUsage(cpu);
+  return { rateHz: (1000 * waits.count) / ms, waitUs: waits.percentile(50), cpuUs: (user + system) / waits.count };
 }
 
-await rateFor(2000);
-console.log(await rateFor(1500));
-close();
+await measure(2000);
+console.log(JSON.stringify(await measure(1500)));
+lock.close();

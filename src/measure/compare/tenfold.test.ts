@@ -3,6 +3,7 @@ import { freeKey, latency, result, run, type RunChanges } from '../../reports/be
 import { withBaseline } from './count-changes.js';
 import { looksTenfoldSlower, tenfoldTimes } from './tenfold.js';
 import { throughputChange } from './testing.js';
+import type { RunResult } from '../../contract/index.js';
 
 const acquire = (us: number): RunChanges => ({ freeKey: freeKey({ acquireUs: latency(us, 1, 1) }) });
 const wait = (mean: number): RunChanges => ({ waitUs: { ...latency(1, 1, 1), mean } });
@@ -42,4 +43,21 @@ it.each([
   const given = { path: 'old', result: stored, run: stored.runs[0], further: [stored.runs[1]] };
   const now = result([run('a', quick), run('b', second)]);
   expect(withBaseline(now, { ...given, accepted: [], inconclusiveFails: false }).exitCode).toBe(exitCode);
+});
+
+it('does not let the cost of watching in a stored run hide a slowdown, or look like a gain', () => {
+  const unwatched = (us: number): RunChanges => ({
+    isWatched: false,
+    freeKey: freeKey({ acquireUs: latency(us, 1, 1), isWatched: false }),
+    throughputHz: 100_000 / us,
+  });
+  const old = run('lock', { ...acquire(200), throughputHz: 500 });
+  expect(tenfoldTimes(old, run('lock', unwatched(1000)))).toEqual(['freeLockUs', 'throughputHz']);
+  expect(tenfoldTimes(run('lock', unwatched(200)), run('lock', unwatched(1000)))).toEqual([]);
+  const slowedIn = (before: RunResult) => {
+    const given = { path: 'old', result: result([before]), run: before, accepted: [], inconclusiveFails: false };
+    return withBaseline(result([run('lock', unwatched(100))]), given).baseline?.slowed;
+  };
+  expect(slowedIn(old)).toEqual(expect.arrayContaining(['freeLockUs', 'throughputHz']));
+  expect(slowedIn(run('lock', unwatched(200)))).toBeUndefined();
 });

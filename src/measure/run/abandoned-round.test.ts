@@ -119,6 +119,7 @@ it('repeats a round with other keys, because the abandoned one may have left loc
     observer: silent,
     store,
     workers: [],
+    watch: { isNeeded: false },
     locks,
   };
   const prefixOf = (isRetry: boolean): string =>

@@ -14,6 +14,7 @@ export const flawless: LockTest = {
   ttlMs: 1000,
   findings: [],
   untested: [],
+  isUnsearched: true,
   renews: false,
   keyParts: ['', ''],
   usedServers: [0],

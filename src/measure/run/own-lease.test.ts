@@ -14,6 +14,7 @@ import { flawless, lockFiles, shortLoad } from './lock-files.testing.js';
 import { refuseOpenQuestions } from './open-questions.js';
 import { withTest } from './own-locks.js';
 import { recordedRounds } from './round-spec.js';
+import { omit } from '../../base/omit.js';
 
 const files = lockFiles();
 afterAll(files.remove);
@@ -74,6 +75,15 @@ describe('the lease of an adapter', () => {
   it('leaves out the late-release phase if no holder could outlast it', () => {
     const plan = planOf();
     expect([700, 10_000].map((ms) => recordedRounds(plan, tested(plan, fixed(ms))))).toEqual([2, 1]);
+  });
+
+  it('leaves it out too if the search has passed that case', () => {
+    const plan = planOf();
+    const roundsAfter = (test: LockTest): number =>
+      recordedRounds(plan, withTest(plan.strategies[0], new Map([[plan.strategies[0].label, test]])));
+    const searched: LockTest = omit(flawless, 'isUnsearched');
+    const withBug = { ...searched, findings: [{ name: 'late-release', isMistake: true }] } as unknown as LockTest;
+    expect([searched, flawless, withBug].map(roundsAfter)).toEqual([1, 2, 2]);
   });
 
   it('is in the result, while the lock still gets the TTL', async () => {

@@ -108,6 +108,7 @@ export function withTest(strategy: StrategyPlan, tests: LockTests): TestedLock {
     ...tested,
     claims: claimsOf(strategy, test),
     keyParts,
+    ...(test.isUnsearched !== true && verdictOf(test).verdict === 'pass' && { hasPassedSearch: true }),
     ...(database && { database }),
     ...(replicaWait && { replicaWait }),
     ...(leases && { leases }),

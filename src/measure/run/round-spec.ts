@@ -1,4 +1,4 @@
-import type { Fault, LoadShape, Measurement, Plan, StrategyPlan, TestedLock, Workload } from '../../contract/index.js';
+import type { Fault, LoadShape, Measurement, Plan, TestedLock, Workload } from '../../contract/index.js';
 import type { RunningServers } from '../../backends/open-servers.js';
 import type { Machines } from '../machines/machines.js';
 import type { StartedWorker } from '../worker/start-workers.js';
@@ -12,7 +12,12 @@ import { contendersInZones } from '../../rules/zones.js';
 import type { CpuWatch } from './cpu-watch.js';
 import { sum } from '../../base/sum.js';
 import type { AppSteps } from './app-steps.js';
-import type { Watch } from './watching.js';
+
+/** Belongs to a whole run, because locks may only be compared in rounds of one kind. */
+interface Watch {
+  /** True once a request has failed in an unwatched round. */
+  isNeeded: boolean;
+}
 
 /** One phase of a run, such as the contended one. Plans and results store it under the name "measurement". */
 export type Phase = Measurement;
@@ -89,7 +94,7 @@ export function workersByMachine<T>(machines: number, workers: readonly T[]): re
 }
 
 /** Returns how many rounds a lock gets, without those of the uncontended phase. */
-export function recordedRounds({ measurements, repeat }: Plan, lock: StrategyPlan): number {
+export function recordedRounds({ measurements, repeat }: Plan, lock: TestedLock): number {
   const each = measurements.map((one) =>
     one.name === 'free' || !hasPhase(one, lock) ? 0 : one.windows * one.generations,
   );

@@ -6,7 +6,6 @@ import { CancelSource } from '../../base/cancel.js';
 import { nowNs } from '../../base/clock.js';
 import { marking } from '../../base/placeholders.js';
 import type { ErrorTable } from '../../contract/index.js';
-import { startsNewProcess } from '../../rules/failover-runs.js';
 import { attemptsOf, sumCounters } from '../record/counters.js';
 import {
   allocateShared,
@@ -74,8 +73,7 @@ async function roundWith(spec: RoundSpec, resource: ResourceProcess | null): Pro
   const tasks = tasksOf(spec, withLateWorker, resource);
   const workerPool = new WorkerPool(tasks.slice(0, plan.workers), spec.startedWorkers, addIncident);
   const lateWorker = hasFailover(spec) ? new LateWorker(tasks[plan.workers], addIncident) : null;
-  const failover =
-    lateWorker && new FailoverWatch(plan, workerPool, lateWorker, startsNewProcess(spec.strategy.topology));
+  const failover = lateWorker && new FailoverWatch(plan, workerPool, lateWorker, spec.strategy.topology);
   const lastErrors: ErrorTable[] = [];
   workerPool.listen((_, message) => {
     if (message?.kind === 'last-errors') lastErrors.push(message.errorTable);

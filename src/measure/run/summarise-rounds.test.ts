@@ -222,6 +222,7 @@ describe('the free keys', () => {
     ]);
     expect(summaryOf([], { free, plan: { external: { redis: [] } } }).freeKey).toEqual({
       failedShare: null,
+      isWatched: true,
       ...costs(1.5),
       throughputHz: 200,
       acquireUs: expect.objectContaining({ max: 9 }) as unknown,

@@ -66,10 +66,7 @@ export function summarise(
     rounds.find(({ round }) => round.course?.outages.some(({ silentServers }) => silentServers.length > 0)) ??
     rounds[0];
   const timed = rounds.map(({ round }) => round);
-  const isWatched = timed.every(({ watching }) => watching !== 'off');
-  const counted = isWatched ? timed : untimed.flatMap(({ round }) => (round.watching === 'counting' ? round : []));
-  const { commandsPerGrant, roundTripsPerGrant } = combineRounds(counted);
-  const combined = { ...combineRounds(timed), commandsPerGrant, roundTripsPerGrant };
+  const { isWatched, counted, combined } = withCounts(timed, untimed);
   const requests = withFailures(totalRequests(rounds), totalRequests(untimed));
   const account = { ...accountOf(timed), ...trafficOfRun(counted) };
   const waits = waitsOf(plan, timed, histograms);
@@ -96,13 +93,7 @@ export function summarise(
     contenders: plan.workers * plan.contenders,
     keys: plan.keys,
     keyChoice: plan.keyChoice,
-    load: {
-      shape: plan.load,
-      targetHz: plan.rateHz,
-      achievedHz: plan.rateHz === null ? null : startedHz(rounds, durationMs),
-      ...(plan.rampToHz === undefined ? {} : { rampToHz: plan.rampToHz }),
-      ...(plan.replay && { keyNames: plan.replay.keyNames }),
-    },
+    load: loadOf(plan, startedHz(rounds, durationMs)),
     ...(plan.replay && { replay: plan.replay }),
     workload: plan.workload,
     resource: plan.resource,
@@ -192,6 +183,24 @@ export function summarise(
     lateHolders: late.length === 0 ? null : lateHoldersOf(late, roundPlanOf(plan, 'late', strategy).ttlMs),
     ...(apps && rounds.length > 0 && { calls: apps.figuresOf(strategy, rounds, shown, durationMs) }),
     thresholds: [],
+  };
+}
+
+/** Combines the timed rounds. If they were not watched, the commands come from the round that counted them. */
+function withCounts(timed: readonly Round[], untimed: readonly EvaluatedRound[]) {
+  const isWatched = timed.every(({ watching }) => watching !== 'off');
+  const counted = isWatched ? timed : untimed.flatMap(({ round }) => (round.watching === 'counting' ? round : []));
+  const { commandsPerGrant, roundTripsPerGrant } = combineRounds(counted);
+  return { isWatched, counted, combined: { ...combineRounds(timed), commandsPerGrant, roundTripsPerGrant } };
+}
+
+function loadOf({ load, rateHz, rampToHz, replay }: Plan, achievedHz: number | null): RunResult['load'] {
+  return {
+    shape: load,
+    targetHz: rateHz,
+    achievedHz: rateHz === null ? null : achievedHz,
+    ...(rampToHz === undefined ? {} : { rampToHz }),
+    ...(replay && { keyNames: replay.keyNames }),
   };
 }
 

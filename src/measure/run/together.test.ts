@@ -68,6 +68,7 @@ it('throws the error of the first round that fails, after the other rounds have 
     phases: plan.measurements,
     locks: plan.strategies.map((strategy) => ({ strategy, keyPrefix: '', servers })),
     workers: [[], []],
+    watch: { isNeeded: false },
     store: { historyFolder: () => null },
     clock: { observe: () => silent, finished() {}, timeOf: () => [0, 0] },
     signal: new AbortController().signal,

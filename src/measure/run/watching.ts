@@ -3,17 +3,20 @@
  * uncontended lock half of its throughput, and explains nothing while all requests succeed.
  */
 import { sum } from '../../base/sum.js';
-import type { TestedLock } from '../../contract/index.js';
+import type { Plan, TestedLock } from '../../contract/index.js';
 import { roundPlanOf, type RoundPlan } from '../../rules/round-plan.js';
 import { liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
-import type { MeasuredRound } from './measure.js';
-import type { Phase } from './round-spec.js';
-import type { WorkerSet } from './worker-set.js';
+import type { BenchmarkContext, Phase, RoundSpec } from './round-spec.js';
 
-/** Belongs to a whole run, because locks may only be compared in rounds of one kind. */
-export interface Watch {
-  /** True once a request has failed in an unwatched round. */
-  isNeeded: boolean;
+/** The part of a `WorkerSet` that decides whether its rounds are watched. */
+interface Watched extends Pick<BenchmarkContext, 'plan' | 'watch' | 'observer' | 'signal'> {
+  readonly locks: readonly { readonly strategy: TestedLock }[];
+}
+
+interface EndedRound {
+  readonly spec: RoundSpec;
+  readonly shared: SharedBuffers;
+  readonly measured: { readonly lost: readonly string[] };
 }
 
 /** The length in ms of the watched round that counts the commands of unwatched ones. */
@@ -29,30 +32,30 @@ function isPlainLoop(plan: RoundPlan, lock: TestedLock): boolean {
 }
 
 /** Returns whether the plan lets a phase run unwatched. Recorded rounds on several machines ask a central clock. */
-export function mayBeUnwatched(plan: WorkerSet['plan'], { name }: Phase, locks: readonly TestedLock[]): boolean {
+export function mayBeUnwatched(plan: Plan, { name }: Phase, locks: readonly TestedLock[]): boolean {
   if (plan.machines !== undefined && name !== 'free') return false;
   return locks.every((lock) => isPlainLoop(roundPlanOf(plan, name, lock), lock));
 }
 
-export function isUnwatched({ plan, locks, watch }: WorkerSet, phase: Phase): boolean {
+export function isUnwatched({ plan, locks, watch }: Watched, phase: Phase): boolean {
   const strategies = locks.map(({ strategy }) => strategy);
   return !watch.isNeeded && mayBeUnwatched(plan, phase, strategies);
 }
 
 /** The rounds after a failure get new keys, so that they also see the command that leaves a key taken. */
-export const watchedPrefix = ({ watch }: WorkerSet): string => (watch.isNeeded ? 'watched:' : '');
+export const watchedPrefix = ({ watch }: Watched): string => (watch.isNeeded ? 'watched:' : '');
 
 export const hasSetbacks = ({ workers }: SharedBuffers): boolean =>
   sum(workers, (worker) => workerColumns(worker).live[liveIndex.setbacks]) > 0;
 
+export const whyWatched =
+  'a request for an uncontended key failed, so lockbench measures again and follows each command, which lowers the throughput';
+
 /** Switches the run to watched rounds if an unwatched one had an error, a refusal or a call that never returned. */
-export function startsWatching({ watch, observer, signal }: WorkerSet, round: MeasuredRound): boolean {
+export function startsWatching({ watch, observer, signal }: Watched, round: EndedRound): boolean {
   const { spec, shared, measured } = round;
   if (spec.watching !== 'off' || signal.aborted || measured.lost.length > 0 || !hasSetbacks(shared)) return false;
   watch.isNeeded = true;
   observer.note(`${spec.strategy.label}: ${whyWatched}`);
   return true;
 }
-
-export const whyWatched =
-  'a request for an uncontended key failed, so lockbench measures again and follows each command, which lowers the throughput';

@@ -75,7 +75,7 @@ it("profiles all jobs of the user's load, even if each client has its own key", 
     export const acquire = async (key, ttlMs) => (await redis.set(key, 'held', 'PX', ttlMs, 'NX')) === 'OK' && { key };
     export const release = ({ key }) => redis.del(key);`,
   );
-  const load = { workers: '1', 'key-choice': 'own', hold: '0', think: '0', operations: '1500', duration: '30s' };
+  const load = { workers: '1', 'key-choice': 'own', hold: '1ms', think: '0', operations: '1500', duration: '30s' };
   const { runs } = await run(strategy, load);
   expect(runs[0].profile!.jobs).toBeGreaterThan(1400);
 });

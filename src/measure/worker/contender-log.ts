@@ -34,6 +34,9 @@ export interface LogTargets {
   readonly keyUsers?: WorkerContext['keyUsers'];
 }
 
+type Lease = Pick<Grant, 'validUntilMs'>;
+export type Granted = Omit<Extract<AcquireOutcome, { kind: 'granted' }>, 'kind' | 'grant'> & { readonly grant: Lease };
+
 type Stage = 'outside' | 'acquiring' | 'inside' | 'releasing';
 
 export class ContenderLog {
@@ -68,11 +71,11 @@ export class ContenderLog {
    * expired before the central timestamp arrived.
    */
   #aheadNs = 0;
-  #grant: Grant | null = null;
+  #grant: Lease | null = null;
   #request: CallRequest | null = null;
 
   constructor(
-    private readonly targets: LogTargets,
+    protected readonly targets: LogTargets,
     private readonly id: number,
     private readonly open: boolean,
     /** Whether the current job stops when its lease ends. */
@@ -86,10 +89,23 @@ export class ContenderLog {
     this.row.contender = id;
   }
 
+  protected clockNs(): number {
+    return nowNs();
+  }
+
+  /** Records what a subclass has put off. */
+  catchUp(): void {}
+
+  /** Returns the index of the live counter of pending requests that a request belongs to. Null if there is none. */
+  protected pendingIndexOf(intendedNs: number): number | null {
+    if (this.measured) return liveIndex.pending;
+    return this.targets.tally.isInWarmup(intendedNs) ? liveIndex.pendingFromWarmup : null;
+  }
+
   begins(key: number, intendedNs: number): void {
     const { tally, columns } = this.targets;
     const { row, open } = this;
-    const startNs = nowNs();
+    const startNs = this.clockNs();
     this.#startNs = this.#attemptNs = startNs;
     this.targets.keyUsers?.requested(key);
     // With a fixed request rate, measure from the scheduled time. Otherwise measure from now, because a late timer is
@@ -103,39 +119,45 @@ export class ContenderLog {
     this.#stage = 'acquiring';
     tally.count(at.attempts, measured);
     if (tally.inWindow(startNs)) columns.live[liveIndex.startedInWindow] += 1;
-    if (measured) this.#pendingAt = liveIndex.pending;
-    else this.#pendingAt = tally.isInWarmup(this.#intendedNs) ? liveIndex.pendingFromWarmup : null;
+    this.#pendingAt = this.pendingIndexOf(this.#intendedNs);
     if (this.#pendingAt !== null) columns.live[this.#pendingAt] += 1;
   }
 
   /** Records the result of an acquire call. Returns the current time, in ns. */
   answered(outcome: AcquireOutcome): number {
-    const { tally, columns } = this.targets;
-    const { row, measured } = this;
-    const endNs = nowNs();
-    tally.count(at.tries, measured, outcome.tries);
-    row.acquireNs = endNs - this.#startNs;
+    if (outcome.kind === 'granted') return this.granted(outcome);
+    const { tally, keyUsers } = this.targets;
+    const endNs = this.clockNs();
+    tally.count(at.tries, this.measured, outcome.tries);
+    this.row.acquireNs = endNs - this.#startNs;
     if (outcome.kind === 'unknown' && outcome.failure.cause !== undefined) return this.threw(outcome.failure.cause);
     this.#recordAcquire(endNs, indexOf(outcome));
-    if (outcome.kind === 'granted') {
-      const { roundMs, queued } = outcome;
-      if (measured && roundMs !== null && queued !== true) recordNs(columns.histograms.acquire, roundMs * 1e6);
-      if (isLate(outcome, endNs / 1e6)) row.flags |= rowFlags.lateGrant;
-      if (outcome.isLocalHandoff === true) row.flags |= rowFlags.localHandoff;
-      this.#recordEntry(outcome.grant, endNs);
-    } else {
-      this.#recordFailure(outcome, endNs);
-      this.targets.keyUsers?.ended(row.key, this.id);
-      this.#stage = 'outside';
-      this.freeNs = endNs;
-    }
+    this.#recordFailure(outcome, endNs);
+    keyUsers?.ended(this.row.key, this.id);
+    this.#stage = 'outside';
+    this.freeNs = endNs;
+    return endNs;
+  }
+
+  protected granted(outcome: Granted): number {
+    const { tally, columns } = this.targets;
+    const { row, measured } = this;
+    const { roundMs, queued } = outcome;
+    const endNs = this.clockNs();
+    tally.count(at.tries, measured, outcome.tries);
+    row.acquireNs = endNs - this.#startNs;
+    this.#recordAcquire(endNs, outcomeIndex.succeeded);
+    if (measured && roundMs !== null && queued !== true) recordNs(columns.histograms.acquire, roundMs * 1e6);
+    if (isLate(outcome, endNs / 1e6)) row.flags |= rowFlags.lateGrant;
+    if (outcome.isLocalHandoff === true) row.flags |= rowFlags.localHandoff;
+    this.#recordEntry(outcome.grant, endNs);
     return endNs;
   }
 
   /** Records a request that ended with an error of the lock. Returns the current time, in ns. */
   threw(error: unknown): number {
     const { tally, keyUsers } = this.targets;
-    const endNs = nowNs();
+    const endNs = this.clockNs();
     const isBusy = this.#meansBusy(error);
     if (isBusy) {
       tally.count(at.busy, this.measured);
@@ -152,7 +174,7 @@ export class ContenderLog {
   /** Counts the error of an attempt that lockbench retries. The table of errors has it already. */
   retried({ cause }: Failure): void {
     if (cause !== undefined && !this.#meansBusy(cause)) this.targets.tally.threw(cause);
-    this.#attemptNs = nowNs();
+    this.#attemptNs = this.clockNs();
   }
 
   /** Returns whether an error of the current attempt is the lock's way to say that its key is busy. */
@@ -166,9 +188,9 @@ export class ContenderLog {
    * Records that the client leaves its critical section. Returns the current time, in ns.
    * @param untilMs Time at which the lease ends or was lost.
    */
-  leaves(grant: Grant, untilMs: number): number {
+  leaves(grant: Lease, untilMs: number): number {
     const { row } = this;
-    const leaveNs = nowNs();
+    const leaveNs = this.clockNs();
     row.validUntilNs = this.#leaseEndNs = grant.validUntilMs * 1e6;
     this.targets.cells.leave(row.key, this.id);
     row.leaveNs = this.guarded ? Math.max(row.enterNs, Math.min(leaveNs, untilMs * 1e6)) : leaveNs;
@@ -188,13 +210,13 @@ export class ContenderLog {
   entryConfirmed(atNs: number, sentNs: number, { validUntilMs }: Grant): void {
     const { row } = this;
     row.enterNs = this.openNs = atNs;
-    this.#aheadNs = nowNs() < validUntilMs * 1e6 ? atNs - sentNs : -Infinity;
+    this.#aheadNs = this.clockNs() < validUntilMs * 1e6 ? atNs - sentNs : -Infinity;
     row.flags |= rowFlags.leftLate;
   }
 
   leaveConfirmed(atNs: number, { validUntilMs }: Grant): void {
     const { row } = this;
-    this.#leftNs = nowNs();
+    this.#leftNs = this.clockNs();
     const validUntilNs = validUntilMs * 1e6;
     if (this.#leftNs < validUntilNs) row.flags &= ~rowFlags.leftLate;
     row.validUntilNs = this.#aheadNs === -Infinity ? row.enterNs : Math.max(row.enterNs, validUntilNs + this.#aheadNs);
@@ -205,7 +227,7 @@ export class ContenderLog {
     const { columns, writer } = this.targets;
     const { row } = this;
     if (kind !== 'released') row.flags |= kind === 'lost' ? rowFlags.releaseLost : rowFlags.releaseUnknown;
-    this.freeNs = nowNs();
+    this.freeNs = this.clockNs();
     this.targets.keyUsers?.released(row.key, this.id, kind === 'released' || kind === 'lost');
     columns.live[liveIndex.releasing] -= 1;
     row.releaseNs = this.freeNs - this.#leftNs;
@@ -230,7 +252,7 @@ export class ContenderLog {
   abandon(): void {
     const { tally, writer, columns } = this.targets;
     const { row } = this;
-    const endNs = nowNs();
+    const endNs = this.clockNs();
     switch (this.#stage) {
       case 'outside':
         return;
@@ -275,7 +297,7 @@ export class ContenderLog {
     waits.attempt(this.id, this.row.key, this.#startNs, endNs, outcome === outcomeIndex.succeeded);
   }
 
-  #recordEntry(grant: Grant, enterNs: number): void {
+  #recordEntry(grant: Lease, enterNs: number): void {
     const { cells, tally } = this.targets;
     const { row } = this;
     row.enterNs = enterNs;
@@ -317,8 +339,7 @@ export class ContenderLog {
   }
 }
 
-function indexOf(outcome: AcquireOutcome): OutcomeIndex {
-  if (outcome.kind === 'granted') return outcomeIndex.succeeded;
+function indexOf(outcome: Exclude<AcquireOutcome, { kind: 'granted' }>): OutcomeIndex {
   if (outcome.kind === 'cancelled') return outcomeIndex.open;
   return outcome.kind === 'refused' && outcome.why === 'busy' ? outcomeIndex.gaveUp : outcomeIndex.failed;
 }
@@ -333,7 +354,7 @@ export const refusalErrors = {
  * Returns whether the lease had already expired when the client got the lock. If possible, uses the time of the lock's
  * own expiry check (`decidedMs`).
  */
-function isLate({ grant, decidedMs }: Extract<AcquireOutcome, { kind: 'granted' }>, enterMs: number): boolean {
+function isLate({ grant, decidedMs }: Granted, enterMs: number): boolean {
   if (decidedMs === undefined) return grant.validUntilMs <= enterMs;
   // No lock can prevent a pause of its thread after the check.
   const isTrusted = enterMs - decidedMs <= deliveryLimitMs || isBlockedSince(decidedMs);

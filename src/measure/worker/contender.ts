@@ -1,5 +1,5 @@
 /**
- * A contender is a client that asks for the lock again and again. The method `run` awaits the lock's calls itself,
+ * A contender is a client that asks for the lock again and again. Its loop awaits the lock's calls itself,
  * because each additional promise would slow down the measured operations.
  */
 import { InvalidStrategy } from '../../user-code/invalid-strategy.js';
@@ -9,6 +9,7 @@ import {
   type AcquireRequest,
   type FailedAttempt,
   type Grant,
+  type ReleaseOutcome,
   type Resource,
   type SectionContext,
   type Arrivals,
@@ -27,6 +28,7 @@ import type { ContenderResource, RecordedRequest, WorkerContext } from './worker
 import type { ReleaseKind } from './tally.js';
 import { nextTurn } from '../../base/event-loop-turn.js';
 import { isTimerLate } from './watch.js';
+import { BatchedLog } from './batched-log.js';
 
 interface Schedule {
   readonly arrivals: Arrivals;
@@ -73,7 +75,11 @@ export class Contender {
     private readonly nextKey: () => number,
   ) {
     const isGuarded = context.plan.holder !== 'naive';
-    this.#log = new ContenderLog(context, id, schedule.open, isGuarded, context.resource.visit !== null);
+    // With `--operations`, each grant must be counted at once, because the last one ends the round.
+    this.#log =
+      !context.hasJobs && context.plan.operations === null
+        ? new BatchedLog(context, id, isGuarded)
+        : new ContenderLog(context, id, schedule.open, isGuarded, context.resource.visit !== null);
     this.#resource = context.resource.use(id);
     const { holdMs, warmupMs } = context.plan;
     this.#state = context.activity?.addClient(id);
@@ -95,40 +101,33 @@ export class Contender {
     return this.#log.openNs;
   }
 
-  async run(): Promise<void> {
+  run(): Promise<void> {
+    return this.#loop().finally(() => this.#log.catchUp());
+  }
+
+  async #loop(): Promise<void> {
     const { context, schedule } = this;
-    const { session, tally, triggers, ending, hasJobs } = context;
+    const { session, ending, hasJobs } = context;
     const log = this.#log;
     while (!ending.cancelled) {
       const freeMs = log.freeNs / 1e6;
-      const intendedMs = triggers.active && this.#skipsThinkTime() ? freeMs : schedule.arrivals.nextMs(freeMs);
+      const intendedMs = this.#nextStartMs(freeMs);
       const recorded = schedule.recordedAt?.(intendedMs);
       const key = this.#chooseJob(recorded);
       if (intendedMs > freeMs && (await schedule.until(intendedMs)) === 'recalled') continue;
       context.columns.live[liveIndex.lastIntendedNs] = intendedMs * 1e6;
       if (recorded === null) continue;
-      if (ending.cancelled) {
-        if (schedule.open) this.#recordMissed(intendedMs * 1e6, key);
-        return;
-      }
-      let outcome: AcquireOutcome;
+      if (ending.cancelled) return this.#recordMissed(intendedMs * 1e6, key);
+      let outcome: AcquireOutcome | null = null;
       try {
         outcome = await this.#acquire(intendedMs * 1e6, key);
       } catch (error) {
-        if (this.#isAbandoned) return;
-        if (error instanceof InvalidStrategy) throw error;
-        log.threw(error);
-        tally.setback();
-        if (this.#state) context.activity?.failed(this.#state, { error }, false);
-        if (triggers.active) triggers.ended('acquire', this.id, 'error');
-        // Let other tasks run first. Otherwise, a strategy that always fails immediately would block the event loop.
-        await yieldTurn();
-        continue;
+        this.#acquireThrew(error);
       }
-      if (this.#isAbandoned) return outcome.kind === 'granted' ? this.#giveBack(outcome.grant) : undefined;
-      const enterNs = this.#handleOutcome(outcome);
-      if (outcome.kind !== 'granted') {
-        // Yield after a refusal too, or a strategy that always refuses immediately would block the event loop.
+      if (this.#isAbandoned) return this.#giveBackLate(outcome);
+      const enterNs = outcome === null ? 0 : this.#handleOutcome(outcome);
+      if (outcome?.kind !== 'granted') {
+        // Let other tasks run first, or a strategy that always fails immediately would block the event loop.
         await yieldTurn();
         if (this.#isAbandoned) return;
         continue;
@@ -136,21 +135,49 @@ export class Contender {
       const { grant } = outcome;
       if (!hasJobs) log.leaves(grant, Infinity);
       else if (!(await this.#work(this.#enter(grant, enterNs)))) return this.#giveBack(grant);
-      let kind: ReleaseKind = 'error';
       this.#enters('releasing');
       try {
-        const released = await session.release(grant);
-        if (this.#isAbandoned) return;
-        kind = tally.released(released, log.measured);
+        this.#released(grant, await session.release(grant));
       } catch (error) {
-        if (this.#isAbandoned) return;
-        if (error instanceof InvalidStrategy) throw error;
-        tally.error('release', error, at.releaseErrors, log.measured);
+        this.#releaseThrew(grant, error);
       }
-      this.#recordRelease(grant, kind);
-      // A job lets other tasks run. Without one, a lock that needs no server would block the event loop.
-      if (!hasJobs && isTimerLate(log.freeNs / 1e6)) await nextTurn();
+      if (this.#isAbandoned) return;
+      if (this.#mustYield()) await nextTurn();
     }
+  }
+
+  #nextStartMs(freeMs: number): number {
+    return this.context.triggers.active && this.#skipsThinkTime() ? freeMs : this.schedule.arrivals.nextMs(freeMs);
+  }
+
+  /** A job lets other tasks run. Without one, a lock that needs no server would block the event loop. */
+  #mustYield(): boolean {
+    return !this.context.hasJobs && isTimerLate(this.#log.freeNs / 1e6);
+  }
+
+  #acquireThrew(error: unknown): void {
+    const { tally, triggers, activity } = this.context;
+    if (this.#isAbandoned) return;
+    if (error instanceof InvalidStrategy) throw error;
+    this.#log.threw(error);
+    tally.setback();
+    if (this.#state) activity?.failed(this.#state, { error }, false);
+    if (triggers.active) triggers.ended('acquire', this.id, 'error');
+  }
+
+  #released(grant: Grant, outcome: ReleaseOutcome): void {
+    if (!this.#isAbandoned) this.#recordRelease(grant, this.context.tally.released(outcome, this.#log.measured));
+  }
+
+  #releaseThrew(grant: Grant, error: unknown): void {
+    if (this.#isAbandoned) return;
+    if (error instanceof InvalidStrategy) throw error;
+    this.context.tally.error('release', error, at.releaseErrors, this.#log.measured);
+    this.#recordRelease(grant, 'error');
+  }
+
+  async #giveBackLate(outcome: AcquireOutcome | null): Promise<void> {
+    if (outcome?.kind === 'granted') await this.#giveBack(outcome.grant);
   }
 
   /** Sets the length of the next job, and returns its key. */
@@ -329,7 +356,7 @@ export class Contender {
 
   #recordMissed(intendedNs: number, key: number): void {
     const { tally } = this.context;
-    if (nowNs() > intendedNs && tally.inWindow(intendedNs)) tally.missed(intendedNs, key);
+    if (this.schedule.open && nowNs() > intendedNs && tally.inWindow(intendedNs)) tally.missed(intendedNs, key);
   }
 }
 

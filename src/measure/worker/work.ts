@@ -168,20 +168,14 @@ export class WorkerRound {
     const unsettled = task.endsDuringFault ? 0 : await connection.settle(() => this.waiting.size);
     const calls = connection.tallyCalls?.();
     const report = { ...this.#report(context), ...threadUsage, backlog, unsettled, ...(calls && { calls }) };
-    // An unwatched round leaves this to the round that counts its commands.
-    const isFree = task.measurement === 'free' && plan.keyChoice === 'own' && task.isUnwatched !== true;
-    const isFirstFree = isFree && task.round === 1 && task.index === 0;
-    // Counting round trips needs a free key. So skip it for locks that are not released after the job.
-    const counted = isFirstFree &&
-      !task.strategy.isKeptAfterJob && { trips: await countRoundTrips(connection, context) };
-    const sampled = task.sampledKeys !== undefined && { leases: await sampleLeases(context, task.sampledKeys) };
+    const probed = await probeAfterRound(task, connection, context);
     context.resource.close();
     await this.#pacer?.close();
     const end = await context.writer.close();
     endHeapWatch?.(sum(end.kept, ({ length }) => length));
     port.send({
       kind: 'done',
-      report: { ...report, ...counted, ...sampled, ...end, ...this.#saveTrace(end) },
+      report: { ...report, ...probed, ...end, ...this.#saveTrace(end) },
       figures: port.currentCounters(),
     });
   }
@@ -367,3 +361,18 @@ async function untilOpen({ control, ending }: WorkerContext): Promise<void> {
 }
 
 type FinalFields = keyof ThreadUsage | keyof WriterEnd | 'unsettled' | 'calls';
+
+async function probeAfterRound(
+  task: WorkerTask,
+  connection: Connection,
+  context: WorkerContext,
+): Promise<Pick<WorkerReport, 'trips' | 'leases'>> {
+  // An unwatched round leaves this to the round that counts its commands.
+  const isFree = task.measurement === 'free' && task.plan.keyChoice === 'own' && task.isUnwatched !== true;
+  // Counting round trips needs a free key. So skip it for locks that are not released after the job.
+  const counts = isFree && task.round === 1 && task.index === 0 && !task.strategy.isKeptAfterJob;
+  return {
+    ...(counts && { trips: await countRoundTrips(connection, context) }),
+    ...(task.sampledKeys !== undefined && { leases: await sampleLeases(context, task.sampledKeys) }),
+  };
+}

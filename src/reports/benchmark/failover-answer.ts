@@ -65,7 +65,7 @@ function observationsOf(run: RunInFailover): readonly string[] {
   if (recovery === 'not decided')
     return [
       ...lastActivityTexts(run),
-      `the run ended ${formatMs(watchedMs)} after the failover, but a lock gets up to ${formatSettingMs(recoveryLimitMs(run.ttlMs))} to recover once the servers work. Use a longer --duration, or omit it`,
+      `the run ended ${formatMs(watchedMs)} after the failover, but a lock gets up to ${formatSettingMs(recoveryLimitMs(run.ttlMs, run.topology))} to recover once the servers work. Use a longer --duration, or omit it`,
     ];
   if (!hasSpareServer(run)) return [];
   const texts =

@@ -102,6 +102,12 @@ it('leads with a step or a drift, and gives the range of a timing without one', 
   );
 });
 
+it('reports no gain where lockbench has only stopped watching the lock', () => {
+  const answer = answerFor(step.toReversed(), (at) => (at < 5 ? {} : { isWatched: false })).join();
+  expect(answer).toContain('2 series');
+  expect(answer).not.toContain('fell');
+});
+
 it('says when the machine may have caused a change', () => {
   expect(answerFor(step, (at) => ({ busiestServerCpuUs: step[at] }))[0]).toMatch(
     /^lock: a change in timing cannot be attributed to the code, because the server's CPU.* rose from 70.0us/,

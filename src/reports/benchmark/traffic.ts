@@ -76,7 +76,6 @@ export function profileTables(runs: readonly RunResult[]): readonly Table[] {
       columns,
       remarks: [
         'refused: the reply said no, such as nil, 0, false or no row. mean reply: for one command.',
-        ...countedApart(runs),
         ...runs.flatMap(commonKeyTexts),
       ],
     },

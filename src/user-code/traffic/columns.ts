@@ -147,8 +147,8 @@ const namesOf = (columns: readonly Column[]): string =>
 function refuseDoubt(table: Table): void {
   const waits = table.columns.filter(mayBeWait);
   const { moment, time, wait } = clearChoice(table);
-  if (waits.length === 0 && moment !== undefined && moment !== 'requested')
-    throw new MissingWaits(`the times are those in ${quotedName(time!.name)}`);
+  if (waits.length === 0 && time && moment !== undefined && moment !== 'requested')
+    throw new MissingWaits(`the times are those in ${quotedName(time.name)}`);
   const others = waits.filter(({ index }) => index !== wait?.index);
   if (moment !== undefined && others.length > 0)
     throw new UnclearColumns(`the wait could be in the column ${namesOf(waits)}`);

@@ -1,8 +1,8 @@
 /** Follows each worker through the fault `failover`, and connects one more worker after the switch. */
 import { nowMs } from '../../../base/clock.js';
-import { isFailover, recoveryLimitMs } from '../../../rules/failover-runs.js';
+import { isFailover, recoveryLimitMs, startsNewProcess } from '../../../rules/failover-runs.js';
 import { shortestOutageMs, type GrantGap } from '../../../rules/outages.js';
-import type { FaultPlan, InjectedFault } from '../../../contract/index.js';
+import type { FaultPlan, InjectedFault, Topology } from '../../../contract/index.js';
 import { probePauseMs } from '../../worker/own-key-probe.js';
 import type { Probed } from '../../worker/protocol.js';
 import type { WorkerPool } from '../../worker/worker-pool.js';
@@ -50,7 +50,7 @@ export class FailoverWatch {
     private readonly plan: RoundPlan,
     workerPool: WorkerPool,
     readonly lateWorker: LateWorker,
-    private readonly hasNewProcess: boolean,
+    private readonly topology: Topology,
   ) {
     this.#probes = workerPool.tasks.map(() => []);
     this.#grantedMs = workerPool.tasks.map(() => -Infinity);
@@ -66,14 +66,14 @@ export class FailoverWatch {
   onInjected(fault: FaultPlan, { steps = [] }: InjectedFault): void {
     if (!isFailover(fault) || steps.length === 0) return;
     this.#readyMs = nowMs();
-    if (this.hasNewProcess) void this.lateWorker.connect();
+    if (startsNewProcess(this.topology)) void this.lateWorker.connect();
   }
 
   /** True if the run has no fixed length, the new worker works, and each other one works or has failed for long enough. */
   get mayEnd(): boolean {
-    const sinceMs = nowMs() - recoveryLimitMs(this.plan.ttlMs) - marginMs;
+    const sinceMs = nowMs() - recoveryLimitMs(this.plan.ttlMs, this.topology) - marginMs;
     if (this.plan.endsWhenDecided !== true || this.#readyMs > sinceMs) return false;
-    if (this.hasNewProcess && this.lateWorker.grantedMs === null) return false;
+    if (startsNewProcess(this.topology) && this.lateWorker.grantedMs === null) return false;
     return this.#grantedMs.every((ms) => ms < sinceMs || ms > nowMs() - 2 * shortestOutageMs);
   }
 

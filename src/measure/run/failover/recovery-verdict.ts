@@ -43,7 +43,7 @@ function recoveryOf(
   readyMs: number,
   unended: MeasuredOutage | undefined,
 ): FailoverResult['recovery'] {
-  const hasWatchedSince = (ms: number): boolean => closeMs - ms >= recoveryLimitMs(ttlMs);
+  const hasWatchedSince = (ms: number): boolean => closeMs - ms >= recoveryLimitMs(ttlMs, strategy.topology);
   if (processes.length === 0) return 'not decided';
   if (unended !== undefined) return hasWatchedSince(Math.max(readyMs, unended.fromMs)) ? 'no recovery' : 'not decided';
   if (hasWatchedSince(readyMs)) return 'recovered';
@@ -55,10 +55,13 @@ function recoveryOf(
 }
 
 /** Returns true if the processes never had the CPU for half of the time that a recovery may take. */
-function lackedCpuSince(readyMs: number, { history, ttlMs }: FailoverFacts): boolean {
+function lackedCpuSince(readyMs: number, { history, ttlMs, strategy }: FailoverFacts): boolean {
   if (history?.starved === undefined || history.starved.length === 0) return false;
   const [openNs, toNs] = history.windowNs;
-  return longestClearMs({ fromNs: openNs + readyMs * 1e6, toNs }, history.starved) < recoveryLimitMs(ttlMs) / 2;
+  return (
+    longestClearMs({ fromNs: openNs + readyMs * 1e6, toNs }, history.starved) <
+    recoveryLimitMs(ttlMs, strategy.topology) / 2
+  );
 }
 
 /** Returns the verdict, and the outages of the worst process. */
@@ -72,7 +75,9 @@ export function evaluateFailover(
   const readyMs = fault?.steps.at(-1)?.atMs ?? Infinity;
   const own = processes.map(({ gaps }) => findOutages(gaps, facts));
   const stuck = processes.filter((_, at) => own[at].some(({ hasEnded }) => !hasEnded));
-  const shared = facts.sharedOutages.filter((one) => one.hasEnded || lengthOf(one) >= recoveryLimitMs(facts.ttlMs));
+  const shared = facts.sharedOutages.filter(
+    (one) => one.hasEnded || lengthOf(one) >= recoveryLimitMs(facts.ttlMs, facts.strategy.topology),
+  );
   const outages = joinOverlapping([...own.flat(), ...shared]);
   const recovery = recoveryOf(
     records,

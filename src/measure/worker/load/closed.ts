@@ -18,6 +18,7 @@ export default {
     let isFirst = true;
     return {
       nextMs(freeMs) {
+        if (thinkMs === 0) return freeMs;
         // If all clients began with a whole think time, a short run would have too few requests.
         const share = isFirst ? restOfThinkTime(random) : 0.5 + random();
         isFirst = false;
