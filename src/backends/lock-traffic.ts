@@ -186,7 +186,8 @@ export class LockTraffic implements Meter {
       if (chunk === null && !socket.writableEnded) this.#onBroken(node, isReplyDue);
       isReplyDue = false;
       if (chunk !== null) this.#read(chunk, node);
-      if (chunk !== null && isCounted()) exchanges.read(chunk, this.#times[node].repliedNs);
+      if (!isCounted()) this.#forget(exchanges);
+      else if (chunk !== null) exchanges.read(chunk, this.#times[node].repliedNs);
     });
     (socket as EventEmitter).once(errorMonitor, () => this.#onBroken(node));
     socket.once('connect', () => {
@@ -210,6 +211,12 @@ export class LockTraffic implements Meter {
       },
     );
     stream.once('close', () => this.#closed(exchanges));
+  }
+
+  /** A client of lockbench claims its socket only after it has sent its first commands. */
+  #forget(exchanges: Exchanges): void {
+    exchanges.pending.length = 0;
+    this.connections.delete(exchanges);
   }
 
   #closed(exchanges: Exchanges): void {

@@ -10,7 +10,7 @@ import tls, { type TLSSocket } from 'node:tls';
 import { delay, nowMs } from '../base/clock.js';
 import { LockbenchError, type BackendName, type StrategyPlan } from '../contract/index.js';
 import type { NodeEndpoint } from '../servers/endpoint.js';
-import { onClientCommands, type Sender } from '../user-code/client-commands.js';
+import { onClientCommands, type ClientCall, type Sender } from '../user-code/client-commands.js';
 import { addressOf, watchConnections, type Connected } from '../user-code/connections.js';
 import { callerIn } from '../user-code/generic-wrapper.js';
 import { followsLoading, isTimerOfLoading, runAs } from '../user-code/guard/actor.js';
@@ -92,17 +92,22 @@ export class StartupGuard {
     if (isExternal) this.#protocols.add(lock.backend);
   }
 
+  #checkCall({ backend: protocol, read }: ClientCall): void {
+    if (!followsLoading() || (this.#isReceiving && this.#stage !== 'loading')) return;
+    const sender = read();
+    const { address, commands } = sender;
+    if (address === null ? !this.#protocols.has(protocol) : !this.#isForeign(address)) return;
+    // The pool of `pg` passes on the queries of any caller. They were checked when it got them.
+    if (this.#stage !== 'loading' && packagesIn(stackHere()).includes('pg-pool')) return;
+    const isNamed = address === null ? protocol === this.setup.lock.backend : this.#named.includes(address);
+    const stage = this.#stage === 'loading' ? 'loading' : 'timer';
+    for (const command of commands) this.#check(protocol, command, stage, isNamed, sender);
+  }
+
   async install(file: string): Promise<void> {
-    const isKnownClient = await onClientCommands(file, (protocol, read) => {
-      if (!followsLoading() || (this.#isReceiving && this.#stage !== 'loading')) return;
-      const sender = read();
-      const { address, commands } = sender;
-      if (address === null ? !this.#protocols.has(protocol) : !this.#isForeign(address)) return;
-      // The pool of `pg` passes on the queries of any caller. They were checked when it got them.
-      if (this.#stage !== 'loading' && packagesIn(stackHere()).includes('pg-pool')) return;
-      const isNamed = address === null ? protocol === this.setup.lock.backend : this.#named.includes(address);
-      const stage = this.#stage === 'loading' ? 'loading' : 'timer';
-      for (const command of commands) this.#check(protocol, command, stage, isNamed, sender);
+    const isKnownClient = await onClientCommands(file, (call) => {
+      this.#checkCall(call);
+      return call.go();
     });
     watchConnections((address, socket) => {
       if (this.#isForeign(address))

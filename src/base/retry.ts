@@ -81,6 +81,7 @@ export async function acquireWithRetry(
     if (outcome.kind === 'unknown') env.onFailure?.('acquire', outcome.failure);
     request.onFailedAttempt?.(outcome);
     await (pause?.(delayMs, leftMs, outcome) ?? env.sleep(Math.min(delayMs, leftMs), request.cancel));
+    request.onPauseEnded?.();
     startMs = env.nowMs();
   }
 }

@@ -16,6 +16,7 @@ import type { Interruption, PrepareCommand, PreparedCommand } from './step.js';
 import { callsPage } from '../apps/reports/simulation/calls-page.js';
 import { codeHint } from '../reports/shared/lock-findings.js';
 import { simulationExitCode } from '../reports/simulation/common.js';
+import { lockInCommand } from '../rules/lock-in-command.js';
 
 export const prepareSimulation: PrepareCommand = async (args) => {
   const [, lock] = args._;
@@ -58,7 +59,7 @@ export const prepareSimulation: PrepareCommand = async (args) => {
       const page = simulationPage(
         simulation,
         exitCode,
-        simulateCommand(strategy.library === null ? lock : strategy.label, args),
+        simulateCommand(lockInCommand(lock, strategy), args),
         wayOut,
         plan.asked == null ? scorecardCommand(strategy) : null,
       );

@@ -183,6 +183,8 @@ export interface LockTest {
   readonly abortsJobs?: true;
   /** Only a comparison probes this, and on the wall clock only for a short lease. */
   readonly protection?: Protection;
+  /** An acquire that succeeded after its lease had expired, or null if none did. Only a comparison tests this. */
+  readonly lateGrant?: LockFinding | null;
   /** True if the lock has no TTL and is released when the holder's connection closes. Missing otherwise. */
   readonly endsWithConnection?: true;
   /** True if the lock was seen to wait or retry while another client held its key. Missing otherwise. */

@@ -38,7 +38,7 @@ import type { FailoverResult } from './failover.js';
 import type { RunAssessment } from './assessment.js';
 import type { ServerLoad, WaitBreakdown } from './wait-breakdown.js';
 import type { Soak } from './soak.js';
-import type { CommandProfile, Excerpt } from './traffic.js';
+import type { CommandProfile, Excerpt, RequestTimeline } from './traffic.js';
 import type { LastActivity } from './last-activity.js';
 
 export const resultSchemaVersion = 2;
@@ -311,6 +311,8 @@ export interface RunResult extends Hold {
   /** Missing unless the lock has its own connections. It has no kinds if lockbench saw no command. */
   readonly profile?: CommandProfile;
   readonly excerpts?: readonly Excerpt[];
+  /** Only for an adapter, and only if a request hung, failed, or waited far longer than its round trips. */
+  readonly request?: RequestTimeline;
   /** The number of jobs, if none ran together with another although the load asked for that on different keys. */
   readonly serialJobs?: number;
   /** Number of jobs that had to stop because their lease expired. Missing if there were none. */

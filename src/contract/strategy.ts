@@ -126,6 +126,8 @@ export interface AcquireRequest {
   readonly onRetry?: () => void;
   /** `acquireWithRetry` calls this with the result of each attempt that it is going to retry. */
   readonly onFailedAttempt?: (attempt: FailedAttempt) => void;
+  /** `acquireWithRetry` calls this just before it sends a retry. */
+  readonly onPauseEnded?: () => void;
 }
 
 /** Acquires and releases locks. All clients of a worker share one session. */

@@ -18,6 +18,8 @@ export type ScriptNames = readonly (readonly [byHash: string, byText: string])[]
 
 export interface CommandProfile {
   readonly jobs: number;
+  /** The number of releases that sent no command. Missing if there were none, or if lockbench cannot tell. */
+  readonly silentReleases?: number;
   readonly kinds: readonly CommandKind[];
 }
 
@@ -41,4 +43,36 @@ export interface Excerpt {
   readonly lines: readonly ExcerptLine[];
   /** The number of lines that were left out. */
   readonly omitted: number;
+}
+
+/** A step of a request, or its repeats. */
+export interface RequestLine {
+  /** Time since the call of the request. */
+  readonly atMs: number;
+  /** The line of the user's code, such as "lock.mjs:14". */
+  readonly place: string | null;
+  readonly text: string;
+  readonly count: number;
+  /** The time of all repeats together. */
+  readonly ms: number;
+  /** True if the step never ended. */
+  readonly isOpen?: true;
+}
+
+/** One request for an adapter's lock. The last line says how it ended. */
+export interface RequestTimeline {
+  readonly kind: 'hung' | 'failed' | 'gave up' | 'slowest';
+  /** The time until its acquire returned. For a request that hung: until lockbench stopped waiting for it. */
+  readonly waitMs: number;
+  readonly lines: readonly RequestLine[];
+  /** The number of steps that were left out. */
+  readonly omitted: number;
+  /** The number of requests that hung, including this one. */
+  readonly hungCount?: number;
+  /** True if even its first attempt took far longer than its round trips. */
+  readonly isSlowAtOnce?: true;
+  /** True if requests were too frequent to find the source lines of each. */
+  readonly lacksPlaces?: true;
+  /** True if the lock sent nothing through a client that lockbench can follow. */
+  readonly hasUnknownClient?: true;
 }

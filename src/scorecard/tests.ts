@@ -18,6 +18,7 @@ import { hasPlannedSwitch, isFailover } from '../rules/failover-runs.js';
 import { events, type EventRun } from './events.js';
 import { setUpOf, type RunOptions, type Resolve } from './set-up.js';
 import type { EventName } from './event-names.js';
+import { lockInCommand } from '../rules/lock-in-command.js';
 
 /**
  * The faults whose cells can change the exit code, by their names for `--explain`. A lock gets the first fault of each
@@ -111,7 +112,7 @@ export function testOf(
   const prediction = fault.scorecard.predictions.find(({ locks }) => locks?.some((one) => traits.has(one)) ?? true);
   try {
     const plan = resolve({ warmup: '200ms', ...options, strategy });
-    const lock = design.library === null ? strategy : plan.strategies[0].label;
+    const lock = lockInCommand(strategy, plan.strategies[0]);
     return {
       strategy,
       lock,

@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { addressOf } from './connections.js';
 import { around } from './guard/around.js';
-import { onLoad } from './on-load.js';
+import { onEachCopy } from './on-load.js';
 import { stackHere } from './user-code.js';
 
 export interface Sender {
@@ -17,8 +17,24 @@ export interface Sender {
   readonly created: Error | undefined;
 }
 
-/** If it throws, the commands stay unsent. `read` returns their sender, and the commands with one character for each byte. */
-type Listener = (backend: 'redis' | 'postgres', read: () => Sender & { readonly commands: string[][] }) => void;
+/** The call of a client's method that takes commands. */
+export interface ClientCall {
+  readonly backend: 'redis' | 'postgres';
+  readonly method: string;
+  /** The client's own form of the commands. */
+  readonly given: object;
+  /** The arguments that `go` passes to the method. */
+  readonly args: unknown[];
+  /** True if a pool has got the statement, and will pass it to a client. */
+  readonly isPool: boolean;
+  /** Returns the sender, and the commands with one character for each byte. */
+  readonly read: () => Sender & { readonly commands: string[][] };
+  /** Runs the method, which sends the commands. */
+  readonly go: () => unknown;
+}
+
+/** Returns the result of the method. */
+type Listener = (call: ClientCall) => unknown;
 
 /** The forms in which the clients take a command. */
 type Given = { name?: string; args?: unknown[]; text?: string; values?: unknown[] };
@@ -52,7 +68,7 @@ const commandsIn = {
   ],
   handle(query: Template) {
     const values: unknown[] = [];
-    return query.executed ? [] : [[textOf(query, values), values]];
+    return [[textOf(query, values), values]];
   },
   sendCommand: ({ name, args }: Given) => [[name, args]],
   addCommand: (words: unknown[]) => [words],
@@ -67,7 +83,19 @@ const clientFiles = [
 const knownClient = /\/node_modules\/(pg|postgres\/cjs|io(redis|valkey)[^/]*|@redis\/client)\//;
 const deepStack = 100;
 
-const latin1Of = (word: unknown): string => Buffer.from(String(word)).toString('latin1');
+export function latin1Of(word: unknown): string {
+  // An object without a prototype cannot be converted.
+  const text = word instanceof Object || Object(word) !== word ? String(word) : 'object';
+  return Buffer.from(text).toString('latin1');
+}
+
+/** Returns a statement, or a command with its first argument, without decoding anything. */
+export function nameOfCommand(given: (Given & Partial<Template>) | string): string {
+  if (typeof given === 'string') return given;
+  if (Array.isArray(given)) return given.slice(0, 2).join(' ');
+  const isOfIoredis = given.name !== undefined && given.text === undefined;
+  return isOfIoredis ? `${given.name} ${String(given.args?.[0])}` : (given.text ?? given.strings?.[0] ?? '');
+}
 
 function addressOfClient(client: Client): string | null {
   const { host, port, path, sentinels } = client.options ?? client;
@@ -93,7 +121,8 @@ export async function onClientCommands(file: string, listener: Listener): Promis
   const isSeen = Symbol('lockbench seen');
   const createdAt = new WeakMap<object, Error>();
   const patch = (exports: Exports): void => {
-    const prototype = (exports['default'] ?? exports['Query'])?.prototype ?? exports['prototype'] ?? {};
+    // The class `Client` of `pg` is exported itself, and has a `Query` too.
+    const prototype = exports['prototype'] ?? (exports['default'] ?? exports['Query'])?.prototype ?? {};
     if ('sendCommand' in prototype && 'connect' in prototype)
       around(prototype, 'connect', (args, go, client: object) => {
         createdAt.getOrInsertComputed(client, () => stackHere(deepStack));
@@ -108,22 +137,25 @@ export async function onClientCommands(file: string, listener: Listener): Promis
           command[isSeen] = true;
         }
         const given = (method === 'handle' ? client : args[0]) as never;
-        listener(method === 'query' || method === 'handle' ? 'postgres' : 'redis', () => ({
-          address: addressOfClient(client),
-          created: createdAt.get(client.redis ?? client),
-          commands: find(given, args[1]).map((words) => words.flat().map(latin1Of)),
-        }));
-        return go(args);
+        if (method === 'handle' && (given as Template).executed) return go(args);
+        const values = args[1];
+        return listener({
+          backend: method === 'query' || method === 'handle' ? 'postgres' : 'redis',
+          method,
+          given,
+          args,
+          isPool: 'totalCount' in prototype,
+          read: () => ({
+            address: addressOfClient(client),
+            created: createdAt.get(client.redis ?? client),
+            commands: find(given, values).map((words) => words.flat().map(latin1Of)),
+          }),
+          go: () => go(args),
+        });
       });
   };
-  const require = createRequire(resolve(file));
-  for (const pattern of clientFiles) {
-    // The user's code can share a copy of the client that lockbench has already loaded.
-    for (const [path, module] of Object.entries(require.cache))
-      if (pattern.test(path)) patch(module?.exports as Exports);
-    onLoad(pattern, patch);
-  }
-  const Query = await queryOfPostgresJs(require);
+  for (const pattern of clientFiles) onEachCopy(pattern, patch);
+  const Query = await queryOfPostgresJs(createRequire(resolve(file)));
   const seesPostgresJs = Query !== null && 'handle' in Query.prototype;
   if (seesPostgresJs) patch({ Query });
   return ({ stack = '' }) => knownClient.test(stack) || (seesPostgresJs && stack.includes('/node_modules/postgres/'));

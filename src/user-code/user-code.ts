@@ -33,7 +33,7 @@ export const ownCode = `${join(import.meta.dirname, '..', '..')}${sep}`;
 
 /** Returns the file and line of each frame in the error's stack trace, the innermost frame first. */
 export function* placesIn(error: unknown): Iterable<Place> {
-  const stack = error instanceof Error ? (error.stack ?? '') : '';
+  const stack = String((error as Partial<Error> | null | undefined)?.stack ?? '');
   for (const [, path, line, column] of stack.matchAll(
     /^\s+at (?:.*? \()?(?:async )?((?:file:\/\/)?\/.*?)(?:\?[^:]*)?:(\d+):(\d+)\)?$/gm,
   )) {

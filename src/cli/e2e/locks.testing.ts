@@ -68,6 +68,7 @@ const expected: Readonly<Record<string, LockFindingName | null>> = {
   'renewal-adds-up': 'lease-grows',
   'renewal-outlives-failed-release': 'renewal-goes-on',
   'renewal-passes-seconds': 'short-lease',
+  'renewal-stops-after-lost-lease': 'renewal-stops',
   'renewal-too-rare': 'renewal-too-rare',
   'setnx-then-expire': 'never-expires',
   'shard-at-random': 'overlap',

@@ -31,7 +31,7 @@ import {
   type Version,
 } from './against-document.js';
 import { costChanges } from './cost-changes.js';
-import { bugsIn, isSearchDecided, newWarnings, requireSimulation, sharedBugs } from './new-bugs.js';
+import { bugsIn, isSearchDecided, newLateGrant, newWarnings, requireSimulation, sharedBugs } from './new-bugs.js';
 import { newGrowths } from './growth-changes.js';
 import { runExperiment, type ExperimentOptions } from './experiment.js';
 import { isProtectionUnknown, lostProtection } from './lost-protection.js';
@@ -224,6 +224,7 @@ export async function comparedVersions(
     newMistakes: [
       ...withoutVariants(bugsIn(now).filter((one) => !oldBugs.includes(one))),
       ...lost,
+      ...newLateGrant(before, now, accepted),
       ...overlapBugs(before?.costs, now.costs, accepted),
       ...(mixed?.bugs ?? []),
     ],

@@ -48,6 +48,15 @@ export async function sharedBugs(
   return bugsIn(now).filter(({ kind }) => before.findings.some((one) => one.kind === kind));
 }
 
+/** Most locks can grant late, so that is a new bug only if the old version was tested, and did not. */
+export function newLateGrant(
+  before: Pick<LockTest, 'lateGrant'> | null,
+  { lateGrant }: Pick<LockTest, 'lateGrant'>,
+  accepted: readonly string[] = [],
+): readonly LockFinding[] {
+  return lateGrant && before?.lateGrant === null && !accepted.includes(lateGrant.name) ? [lateGrant] : [];
+}
+
 /** Returns how long the faults of a finding's test case last. */
 function faultMsOf({ story }: LockFinding): number {
   const faults = story?.text === undefined ? [] : parseTestCase(story.text, Object.keys(faultKinds)).faults;
@@ -123,7 +132,7 @@ export function hasBugCheck({ baseline, candidate }: Sides): boolean {
   return JSON.stringify(baseline) !== JSON.stringify(candidate) && isSearchable(candidate);
 }
 
-/** Returns null if the bug check is skipped. The baseline is searched only if the candidate has a bug. */
+/** Returns null if the bug check is skipped. The baseline is searched only if the candidate has a bug, or grants late. */
 export async function checkBugs(
   { baseline, candidate }: Sides,
   search: BugSearch,
@@ -140,7 +149,10 @@ export async function checkBugs(
     const test = isSearchable(baseline) ? await search(baseline) : null;
     return test === null || typeof test === 'string' ? null : { ...test, strategy: baseline };
   };
-  const before = bugs.length > 0 ? await searchBaseline() : null;
+  // Only two adapters can be two versions of one lock.
+  const comparesLateGrants = now.lateGrant != null && isAdapter(baseline) && isAdapter(candidate);
+  const before = bugs.length > 0 || comparesLateGrants ? await searchBaseline() : null;
+  const late = comparesLateGrants ? newLateGrant(before, now, candidate.accepted) : [];
   let old: readonly LockFinding[] = [];
   try {
     if (before !== null) old = await sharedBugs(before, { ...now, strategy: candidate }, signal);
@@ -148,7 +160,7 @@ export async function checkBugs(
     if (!signal.aborted) throw error;
   }
   const found = {
-    newMistakes: withoutVariants(bugs.filter((one) => !old.includes(one))),
+    newMistakes: [...withoutVariants(bugs.filter((one) => !old.includes(one))), ...late],
     oldMistakes: withoutVariants(old),
   };
   const [all] = await withRaces(

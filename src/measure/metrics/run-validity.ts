@@ -1,5 +1,5 @@
 /** Finds reasons why the result of a run is invalid, for example because the measured load was lower than planned. */
-import { hasOutageExcerpt } from './symptoms.js';
+import { hasOutageExcerpt, hungRequestOf } from './symptoms.js';
 import type { Evidence, FailureCode, NodeFailure, RunResult, ThresholdResult } from '../../contract/index.js';
 import { standstillEvidence } from '../../verify/checks/assumptions.js';
 import { isInvalid, missedFaults } from '../../verify/checks/shared/run-checks.js';
@@ -192,7 +192,9 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
     ...(grants === 0 && !servedOnlyBacklog && (freeKey === null || freeKey.grants === 0 || repeats.length > 0)
       ? [because('nothing-granted')]
       : []),
-    ...(grants > 0 && (hasNoRate(run) || hasNoFreeRate(run)) ? [because('too-short')] : []),
+    ...(grants > 0 && (hasNoRate(run) || hasNoFreeRate(run))
+      ? [because(hungRequestOf(run) ? 'blocked' : 'too-short')]
+      : []),
     // Each measurement must have at least one successful acquire. Runs with a phase without contention (`freeKey`) skip
     // this check, because their measurements are very short.
     ...(grants > 0 && freeKey === null && repeats.length > 1 && empty.length > 0
@@ -213,6 +215,7 @@ export function invalidity(run: RunResult): readonly (Evidence | NodeFailure)[] 
 /** Explains a measurement without an acquire of its own. Null if the lock was simply not granted. */
 function whyNothingMeasured(run: RunResult): 'too-short' | 'blocked' | null {
   const { grants, grantsInWindow, faults } = run;
+  if (hungRequestOf(run) !== undefined) return 'blocked';
   if (faults.length === 0 && hasOutageExcerpt(run)) return grantsInWindow > 0 ? 'blocked' : null;
   // Requests of the warm-up can take all acquires of a short measurement.
   const servedOnlyWarmup = grants === 0 && grantsInWindow > 0;

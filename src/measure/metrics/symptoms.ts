@@ -1,7 +1,7 @@
 /** Says what the clients of a lock last did when it stopped making progress. Benchmarks and scorecards share these texts. */
 import { formatMs } from '../../base/units.js';
 import { countOf } from '../../base/words.js';
-import type { LastCall, LastTraffic, RunResult, StuckClients } from '../../contract/index.js';
+import type { LastCall, LastTraffic, RequestTimeline, RunResult, StuckClients } from '../../contract/index.js';
 import type { FailoverResult } from '../../contract/failover.js';
 
 /** Further groups of clients are only in the JSON result. */
@@ -34,6 +34,12 @@ function clientsText({ count, call, traffic }: StuckClients): string {
 /** An excerpt of an outage shows more than a sentence can, and a longer run would only repeat it. */
 export const hasOutageExcerpt = ({ excerpts = [] }: RunResult): boolean =>
   excerpts.some(({ kind }) => kind === 'outage');
+
+/** Returns the request that hung, unless a fault or the lock's design explains that. Its timeline replaces an excerpt. */
+export function hungRequestOf({ request, faults, lockTest }: RunResult): RequestTimeline | undefined {
+  const isKept = lockTest?.findings.some(({ name }) => name === 'kept-after-job') === true;
+  return request?.kind === 'hung' && faults.length === 0 && !isKept ? request : undefined;
+}
 
 /** Returns one sentence for each finding, without a full stop. Empty if the lock made progress until the end. */
 export function lastActivityTexts({ lastActivity }: RunResult): readonly string[] {

@@ -31,7 +31,7 @@ import { mergedHistogram } from './histogram.js';
 import type { LosingStreak } from '../../rules/starvation.js';
 import type { FailoverResult } from '../../contract/failover.js';
 
-export interface Round extends Pick<RunResult, 'profile' | 'excerpts' | 'serialJobs'> {
+export interface Round extends Pick<RunResult, 'profile' | 'excerpts' | 'request' | 'serialJobs'> {
   readonly strategy: string;
   readonly measurement: Measurement['name'];
   /** Sequence number of this measurement, starting at 1. */

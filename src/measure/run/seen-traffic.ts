@@ -8,8 +8,9 @@ import { controlOf } from '../record/shared.js';
 import { outageExcerpt, overlapExcerpt } from './excerpts.js';
 import type { JobOverlaps } from './job-overlaps.js';
 import type { MeasuredRound } from './measure.js';
+import { requestToShow, requestOfRound } from '../../rules/one-request.js';
 
-type SeenTraffic = Pick<Round, 'profile' | 'scriptNames' | 'excerpts' | 'serialJobs'>;
+type SeenTraffic = Pick<Round, 'profile' | 'scriptNames' | 'excerpts' | 'request' | 'serialJobs'>;
 
 function joinedKind(all: readonly CommandKind[]): CommandKind {
   const total = (field: 'count' | 'refused' | 'failed' | 'replyUs'): number => sum(all, (one) => one[field]);
@@ -35,7 +36,12 @@ function joinedProfile(all: readonly SeenTraffic[]): SeenTraffic {
   const commands = [...new Set(kinds.map(({ command }) => command))];
   const joined = commands.map((command) => joinedKind(kinds.filter((one) => one.command === command)));
   const jobs = sum(all, ({ profile }) => profile?.jobs ?? 0);
-  return { profile: { jobs, kinds: joined.sort((a, b) => b.replyUs - a.replyUs) }, scriptNames: [...scriptNames] };
+  const silentReleases = sum(all, ({ profile }) => profile?.silentReleases ?? 0);
+  const sorted = joined.sort((a, b) => b.replyUs - a.replyUs);
+  return {
+    profile: { jobs, ...(silentReleases > 0 && { silentReleases }), kinds: sorted },
+    scriptNames: [...scriptNames],
+  };
 }
 
 export function trafficOfRound(
@@ -44,7 +50,11 @@ export function trafficOfRound(
   jobs: JobOverlaps,
 ): SeenTraffic {
   const { plan, shape } = spec;
-  const profile = joinedProfile(measured.reports.flatMap(({ activity }) => activity ?? []));
+  const request = requestOfRound(measured.reports.flatMap((report) => report.request ?? []));
+  const profile = {
+    ...joinedProfile(measured.reports.flatMap(({ activity }) => activity ?? [])),
+    ...(request && { request }),
+  };
   // The clocks of several machines do not agree.
   if (plan.machines !== undefined) return profile;
   const [openNs, closeNs] = controlOf(shared).window;
@@ -67,12 +77,14 @@ export function trafficOfRound(
 /** Returns the first overlap and the longest outage of all rounds. Jobs are serial only if they were in every round. */
 export function trafficOfRun(rounds: readonly SeenTraffic[]): SeenTraffic {
   const all = rounds.flatMap(({ excerpts }) => excerpts ?? []).sort((a, b) => lengthOf(b) - lengthOf(a));
+  const request = requestToShow(rounds.flatMap((round) => round.request ?? []));
   const excerpts = ['overlap', 'outage'].flatMap((kind) => all.find((one) => one.kind === kind) ?? []);
   const serialJobs = rounds.every((round) => round.serialJobs) ? sum(rounds, (round) => round.serialJobs ?? 0) : 0;
   const { profile } = joinedProfile(rounds);
   return {
     ...(profile && { profile }),
     ...(excerpts.length > 0 && { excerpts }),
+    ...(request && { request }),
     ...(serialJobs > 0 && { serialJobs }),
   };
 }

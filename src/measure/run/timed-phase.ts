@@ -31,7 +31,7 @@ export async function* measurePhase(
   let measured = 0;
   for await (const { lock, round } of measureInTurns(set, phase, isEnough)) {
     measured += 1;
-    if (!startsWatching(set, round)) {
+    if (!(await startsWatching(set, round))) {
       yield { lock, round };
       continue;
     }

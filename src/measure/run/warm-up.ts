@@ -9,6 +9,7 @@ import { isSteady, sampleEveryMs } from './steady-state.js';
 import { isUnwatched, startsWatching, watchedPrefix } from './watching.js';
 import { roundBasisOf, type WorkerSet } from './worker-set.js';
 import { warmupPlanOf } from '../../rules/round-plan.js';
+import { hasHungCalls } from '../worker/protocol.js';
 
 export interface Warmup {
   readonly label: string;
@@ -52,8 +53,10 @@ async function warmUpLock(set: WorkerSet, at: number, limitMs: number): Promise<
   const samples = [{ atMs: 0, locks: 0 }];
   while (!isSteady(samples) && nowMs() < startMs + limitMs && !signal.aborted) {
     const round = await runRound(spec);
+    const hangs = round.measured.reports.some(hasHungCalls);
     // The first calls of a lock can fail while it connects.
-    if (samples.length > 1 && startsWatching(set, round)) return null;
+    if ((samples.length > 1 || hangs) && (await startsWatching(set, round))) return null;
+    if (hangs) break;
     const { locks, windowMs } = summariseRound(round).result;
     const last = samples[samples.length - 1];
     samples.push({ atMs: last.atMs + windowMs, locks: last.locks + locks / plan.workers });

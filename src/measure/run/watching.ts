@@ -7,6 +7,7 @@ import type { Plan, TestedLock } from '../../contract/index.js';
 import { roundPlanOf, type RoundPlan } from '../../rules/round-plan.js';
 import { liveIndex, workerColumns, type SharedBuffers } from '../record/shared.js';
 import type { BenchmarkContext, Phase, RoundSpec } from './round-spec.js';
+import { hasHungCalls, type WorkerReport } from '../worker/protocol.js';
 
 /** The part of a `WorkerSet` that decides whether its rounds are watched. */
 interface Watched extends Pick<BenchmarkContext, 'plan' | 'watch' | 'observer' | 'signal'> {
@@ -16,7 +17,7 @@ interface Watched extends Pick<BenchmarkContext, 'plan' | 'watch' | 'observer' |
 interface EndedRound {
   readonly spec: RoundSpec;
   readonly shared: SharedBuffers;
-  readonly measured: { readonly lost: readonly string[] };
+  readonly measured: { readonly lost: readonly string[]; readonly reports: readonly WorkerReport[] };
 }
 
 /** The length in ms of the watched round that counts the commands of unwatched ones. */
@@ -52,10 +53,12 @@ export const whyWatched =
   'a request for an uncontended key failed, so lockbench measures again and follows each command, which lowers the throughput';
 
 /** Switches the run to watched rounds if an unwatched one had an error, a refusal or a call that never returned. */
-export function startsWatching({ watch, observer, signal }: Watched, round: EndedRound): boolean {
+export async function startsWatching({ watch, observer, signal }: Watched, round: EndedRound): Promise<boolean> {
   const { spec, shared, measured } = round;
   if (spec.watching !== 'off' || signal.aborted || measured.lost.length > 0 || !hasSetbacks(shared)) return false;
   watch.isNeeded = true;
   observer.note(`${spec.strategy.label}: ${whyWatched}`);
+  // A call that hangs keeps what it has taken, and nobody has followed it. New workers show how it gets there.
+  if (measured.reports.some(hasHungCalls)) await Promise.all(spec.startedWorkers.map((worker) => worker.replace()));
   return true;
 }

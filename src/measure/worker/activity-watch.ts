@@ -160,10 +160,14 @@ export class ActivityWatch implements ExchangeObserver {
   }
 
   /** Returns null if the measurement has not ended, as in a worker that crashes. */
-  result(): WorkerActivity | null {
+  result(silentReleases = 0): WorkerActivity | null {
     this.beforeChange();
     if (this.#atEnd === null || this.traffic === null) return this.#atEnd;
-    const profile = { jobs: this.#jobs, kinds: this.#counts.list(this.#render) };
+    const profile = {
+      jobs: this.#jobs,
+      ...(silentReleases > 0 && { silentReleases }),
+      kinds: this.#counts.list(this.#render),
+    };
     if (this.traffic.commands === 0) return { ...this.#atEnd, profile };
     return {
       ...this.#atEnd,

@@ -32,6 +32,7 @@ import { inRealTime, withClientClock } from './client-clock-session.js';
 import type { CallMix } from './tally.js';
 import { ActivityWatch } from './activity-watch.js';
 import { Reconnects } from './reconnects.js';
+import { Follower } from './follow/follower.js';
 
 const connectTimeoutMs = 1000;
 /** Maximum time to wait for all connections. After that, the run starts with the connections that are open. */
@@ -67,6 +68,8 @@ export interface Connection {
   followCommands?(isOn: boolean): void;
   /** Starts to follow the calls and commands of a round. Missing in an application test. */
   watchActivity?(round: WorkerTask): ActivityWatch | undefined;
+  /** Starts to follow the requests of a round. Missing unless the lock is an adapter. */
+  followRequests?(round: WorkerTask): Follower | undefined;
   /**
    * Waits until all pending releases have finished, up to a timeout. Returns the number of releases still pending.
    * @param waiting Returns the number of pending acquire calls, which must not be counted as releases.
@@ -88,6 +91,7 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
   const { plan, strategy, endpoints, index, traceFile } = task;
   if (strategy.calls !== undefined) return connectCalls(task);
   watchWrites();
+  const follower = await Follower.open(strategy);
   const design = loaded ?? (await loadStrategy(strategy));
   const clientName = `${plan.keyPrefix}w${index}`;
   const reconnects = new Reconnects(endpoints);
@@ -134,6 +138,9 @@ export async function connect(task: WorkerTask, loaded?: AdapterStrategy): Promi
     followCommands(isOn) {
       for (const meter of [traffic, opened.meter]) meter?.follow?.(isOn);
     },
+    // In the late-release phase, a correct lock may fail.
+    followRequests: ({ isUnwatched, measurement }) =>
+      isUnwatched === true || measurement === 'late' ? undefined : follower?.nextRound(),
     watchActivity(task) {
       const { shared, measurement } = task;
       const { keyPrefix, ttlMs, waitMs } = task.plan;

@@ -45,6 +45,8 @@ export class ContenderLog {
   freeNs = nowNs();
   /** Whether the current operation was scheduled to start during the measurement. */
   measured = false;
+  /** How the latest acquire has ended. */
+  outcome: OutcomeIndex = outcomeIndex.open;
   readonly row: Row = {
     enterNs: 0,
     leaveNs: 0,
@@ -286,7 +288,7 @@ export class ContenderLog {
   #recordAcquire(endNs: number, outcome: OutcomeIndex): void {
     const { tally, waits, columns } = this.targets;
     const { call, hasGivenUp } = this.#request!;
-    const counted = hasGivenUp ? outcomeIndex.gaveUp : outcome;
+    const counted = (this.outcome = hasGivenUp ? outcomeIndex.gaveUp : outcome);
     if (this.#pendingAt !== null) columns.live[this.#pendingAt] -= 1;
     tally.requests.add(call, this.#intendedNs, endNs, counted, this.measured);
     if (this.measured) tally.keys?.add(this.row.key, endNs - this.#intendedNs, counted);

@@ -29,6 +29,7 @@ import type { ReleaseKind } from './tally.js';
 import { nextTurn } from '../../base/event-loop-turn.js';
 import { isTimerLate } from './watch.js';
 import { BatchedLog } from './batched-log.js';
+import type { FollowedRequest } from './follow/followed-request.js';
 
 interface Schedule {
   readonly arrivals: Arrivals;
@@ -60,6 +61,8 @@ export class Contender {
   readonly #request: AcquireRequest;
   /** Undefined if the round has no `activity`. */
   readonly #state: ClientState | undefined;
+  /** Undefined if the round has no `follower`. */
+  #followed: FollowedRequest | undefined;
   #grants = 0;
   /** The earliest time at which the current lease can have begun. */
   #leaseSinceMs = 0;
@@ -88,11 +91,13 @@ export class Contender {
       if (context.triggers.active) this.#sent(true);
     };
     const onFailedAttempt = (attempt: FailedAttempt): void => {
+      this.#followed?.pauses(failureOf(attempt)?.error);
       if (this.#isAbandoned) return;
       this.#failed(attempt, true);
       if (attempt.kind === 'unknown' && context.keyUsers !== null) this.#log.retried(attempt.failure);
     };
-    this.#request = { ...context.request, onRetry, onFailedAttempt };
+    const onPauseEnded = (): void => this.#followed?.resumes();
+    this.#request = { ...context.request, onRetry, onFailedAttempt, onPauseEnded };
     this.#visit = { holdMs, nowMs, startMs: context.control.window[windowIndex.openNs] / 1e6 - warmupMs };
   }
 
@@ -102,12 +107,15 @@ export class Contender {
   }
 
   run(): Promise<void> {
-    return this.#loop().finally(() => this.#log.catchUp());
+    return this.#loop().finally(() => {
+      this.#log.catchUp();
+      this.#endRequest(null);
+    });
   }
 
   async #loop(): Promise<void> {
     const { context, schedule } = this;
-    const { session, ending, hasJobs } = context;
+    const { ending, hasJobs } = context;
     const log = this.#log;
     while (!ending.cancelled) {
       const freeMs = log.freeNs / 1e6;
@@ -135,9 +143,8 @@ export class Contender {
       const { grant } = outcome;
       if (!hasJobs) log.leaves(grant, Infinity);
       else if (!(await this.#work(this.#enter(grant, enterNs)))) return this.#giveBack(grant);
-      this.#enters('releasing');
       try {
-        this.#released(grant, await session.release(grant));
+        this.#released(grant, await this.#release(grant));
       } catch (error) {
         this.#releaseThrew(grant, error);
       }
@@ -160,13 +167,16 @@ export class Contender {
     if (this.#isAbandoned) return;
     if (error instanceof InvalidStrategy) throw error;
     this.#log.threw(error);
+    this.#endRequest({ error });
     tally.setback();
     if (this.#state) activity?.failed(this.#state, { error }, false);
     if (triggers.active) triggers.ended('acquire', this.id, 'error');
   }
 
   #released(grant: Grant, outcome: ReleaseOutcome): void {
-    if (!this.#isAbandoned) this.#recordRelease(grant, this.context.tally.released(outcome, this.#log.measured));
+    if (this.#isAbandoned) return;
+    this.#recordRelease(grant, this.context.tally.released(outcome, this.#log.measured));
+    this.#endRequest(outcome.kind === 'unknown' ? failureOf(outcome) : null);
   }
 
   #releaseThrew(grant: Grant, error: unknown): void {
@@ -174,6 +184,23 @@ export class Contender {
     if (error instanceof InvalidStrategy) throw error;
     this.context.tally.error('release', error, at.releaseErrors, this.#log.measured);
     this.#recordRelease(grant, 'error');
+    this.#endRequest({ error });
+  }
+
+  #release(grant: Grant): Promise<ReleaseOutcome> {
+    const { session, follower } = this.context;
+    this.#enters('releasing');
+    if (follower === undefined || this.#followed === undefined) return session.release(grant);
+    this.#followed.releases();
+    return follower.run(this.#followed, () => session.release(grant));
+  }
+
+  #endRequest(failure: FollowedRequest['failure']): void {
+    if (this.#followed === undefined) return;
+    const { measured, outcome } = this.#log;
+    this.#followed.failure = failure;
+    this.context.follower?.ended(this.#followed, measured && !this.#isAbandoned ? outcome : null);
+    this.#followed = undefined;
   }
 
   async #giveBackLate(outcome: AcquireOutcome | null): Promise<void> {
@@ -258,11 +285,15 @@ export class Contender {
   }
 
   #acquire(intendedNs: number, key: number): Promise<AcquireOutcome> {
-    const { session, nameOf, triggers } = this.context;
+    const { session, nameOf, triggers, follower } = this.context;
     if (this.#state) this.#state.key = key;
     this.#enters('acquiring');
     this.#log.begins(key, intendedNs);
-    const outcome = session.acquire(nameOf(key), this.#request);
+    this.#followed = follower?.begin(key);
+    const outcome =
+      follower === undefined || this.#followed === undefined
+        ? session.acquire(nameOf(key), this.#request)
+        : follower.run(this.#followed, () => session.acquire(nameOf(key), this.#request));
     if (triggers.active) this.#sent(false);
     return outcome;
   }
@@ -291,6 +322,8 @@ export class Contender {
     if (outcome.kind === 'granted') this.#enters('holding');
     else if (outcome.kind === 'cancelled') this.#enters('idle');
     else this.#failed(outcome, false);
+    if (outcome.kind !== 'granted') this.#endRequest(outcome.kind === 'cancelled' ? null : failureOf(outcome));
+    else if (this.#followed !== undefined) this.context.follower?.granted(this.#followed);
     this.#wasRefused = outcome.kind !== 'granted';
     return endNs;
   }

@@ -27,6 +27,7 @@ import type { LeaseReading } from '../../rules/own-lease.js';
 import type { WorkerPlan } from '../../rules/round-plan.js';
 import type { WorkerActivity } from './activity-watch.js';
 import type { WriterEnd } from '../record/history-writer.js';
+import type { RequestTimeline } from '../../contract/traffic.js';
 
 /** The plug-ins that a worker needs. The worker loads them when it starts, before it gets its first task. */
 export interface WorkerPlugins {
@@ -162,6 +163,7 @@ export interface WorkerReport extends WriterEnd {
   readonly missedRequests: readonly MissedRequest[];
   readonly unserved: readonly UnservedSpan[];
   readonly errors: Readonly<Record<string, number>>;
+  readonly request?: RequestTimeline;
   readonly backlog: Backlog;
   /** Number of commands that the lock sent to the servers. Null if lockbench cannot observe the lock's connections. */
   readonly commands: number | null;
@@ -237,3 +239,7 @@ export function blockThread(ms: number): void {
 }
 
 export type TripCounts = Partial<Pick<FreeKey, 'acquireWaits' | 'releaseWaits' | 'acquireRoundTrips'>>;
+
+/** Returns whether a call to the lock had not returned when its worker stopped waiting for it. */
+export const hasHungCalls = ({ stillWaiting, errors }: Pick<WorkerReport, 'stillWaiting' | 'errors'>): boolean =>
+  stillWaiting > 0 || errors['HUNG'] !== undefined;

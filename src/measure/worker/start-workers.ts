@@ -29,14 +29,30 @@ export function startWorkers(
   machines: ProcessPlaces | null = null,
 ): readonly StartedWorker[] {
   const plugins: WorkerPlugins = { strategy, load, workload };
-  return Array.from({ length: workers }, (_, index) => {
+  const start = (index: number): OneWorker => {
     if (machines !== null) return startProcess(plugins, (listener) => machines.startProcess(index, workers, listener));
     // Pass on all environment variables if the lock comes from a user's file, because its code may need any of them.
     const variables = strategy.file === null ? {} : withDotenv();
     return isolate === 'thread'
       ? startThread(plugins)
       : startProcess(plugins, (listener) => startLocalProcess(listener, variables, strategy.calls !== undefined));
-  });
+  };
+  return Array.from({ length: workers }, (_, index) => replaceable(() => start(index)));
+}
+
+type OneWorker = Omit<StartedWorker, 'replace'>;
+
+function replaceable(start: () => OneWorker): StartedWorker {
+  let worker = start();
+  return {
+    assignTask: (task, events) => worker.assignTask(task, events),
+    end: () => worker.end(),
+    kill: () => worker.kill(),
+    async replace() {
+      await worker.kill();
+      worker = start();
+    },
+  };
 }
 
 export async function endWorkers(startedWorkers: readonly StartedWorker[]): Promise<void> {
@@ -58,7 +74,7 @@ export function threadOptionsOf(plugins: WorkerPlugins): WorkerOptions {
   };
 }
 
-function startThread(plugins: WorkerPlugins): StartedWorker {
+function startThread(plugins: WorkerPlugins): OneWorker {
   const options = threadOptionsOf(plugins);
   const worker = withBackupsInThread(() => new Worker(new URL('./thread-entry.js', import.meta.url), options));
   // Write the output of workers to standard error, because standard output is for the report. `pipe()` is not used,
@@ -111,7 +127,7 @@ export function startLocalProcess(
 function startProcess(
   plugins: WorkerPlugins,
   start: (listener: (message: FromWorker) => void) => WorkerProcess,
-): StartedWorker {
+): OneWorker {
   let receive: (message: FromWorker) => void = () => {};
   const child = start((message) => receive(message));
   child.send(plugins);
@@ -189,6 +205,8 @@ export interface StartedWorker {
   /** Asks the worker to close its connections and to end. Kills the worker if this takes too long. */
   end(): Promise<void>;
   kill(): Promise<void>;
+  /** Kills the worker, and starts a new one for the next task. */
+  replace(): Promise<void>;
 }
 
 export interface WorkerHandle {

@@ -12,7 +12,14 @@ import { Contender } from './contender.js';
 import { keyChooser } from '../../rules/keys.js';
 import { OpenSchedule } from './open-schedule.js';
 import { Pacer } from './pacer.js';
-import type { Port, FaultTarget, ToWorker, WorkerReport, WorkerTask } from './protocol.js';
+import {
+  hasHungCalls,
+  type Port,
+  type FaultTarget,
+  type ToWorker,
+  type WorkerReport,
+  type WorkerTask,
+} from './protocol.js';
 import {
   openResource,
   loadSpec,
@@ -32,6 +39,7 @@ import { watchKeptHeap } from './kept-heap.js';
 import { sum } from '../../base/sum.js';
 import { threadTimes } from '../../base/thread-times.js';
 import { isSoak } from '../../rules/soak.js';
+import { benchmarkRenderer } from '../../base/outside-data.js';
 
 /**
  * After the end of the run, calls to the lock strategy have this much time to return. After that, they are reported as
@@ -148,6 +156,7 @@ export class WorkerRound {
         wasAnsweredSince: connection.wasAnsweredSince,
         hasLostServersSince: connection.hasLostServersSince,
         activity: connection.watchActivity?.(task),
+        follower: connection.followRequests?.(task),
       },
       () => this.#contenders.reduce((ns, contender) => Math.min(ns, contender.openNs), nowNs()),
       connection.mix,
@@ -168,7 +177,8 @@ export class WorkerRound {
     const unsettled = task.endsDuringFault ? 0 : await connection.settle(() => this.waiting.size);
     const calls = connection.tallyCalls?.();
     const report = { ...this.#report(context), ...threadUsage, backlog, unsettled, ...(calls && { calls }) };
-    const probed = await probeAfterRound(task, connection, context);
+    // A probe would only queue behind calls that hang.
+    const probed = hasHungCalls(report) ? {} : await probeAfterRound(task, connection, context);
     context.resource.close();
     await this.#pacer?.close();
     const end = await context.writer.close();
@@ -283,11 +293,14 @@ export class WorkerRound {
     context.tally.finish();
     const usage = this.#takeUsage!();
     const { errorLog, remarks, lostToOthers, keys } = context.tally;
-    const activity = context.activity?.result();
+    const activity = context.activity?.result(context.follower?.silentReleases);
+    const { keyPrefix, ttlMs, waitMs } = context.plan;
+    const request = context.follower?.result(benchmarkRenderer(keyPrefix, [ttlMs, waitMs]));
     return {
       ...usage,
       traffic: this.#traffic,
       ...(activity && { activity }),
+      ...(request && { request }),
       stillWaiting: this.#stillWaiting,
       requests: context.tally.requests.list(),
       ...(keys && { keys: keys.groups }),

@@ -34,6 +34,7 @@ import type { WorkerPlan } from '../../rules/round-plan.js';
 import { mayHaveStalledSince } from './watch.js';
 import { requestAt } from '../../rules/replay.js';
 import type { ActivityWatch } from './activity-watch.js';
+import type { Follower } from './follow/follower.js';
 
 export interface WorkerContext {
   readonly plan: WorkerPlan;
@@ -70,6 +71,8 @@ export interface WorkerContext {
   readonly cancel: Cancel;
   /** See `Connection.watchActivity`. */
   readonly activity?: ActivityWatch | undefined;
+  /** See `Connection.followRequests`. */
+  readonly follower?: Follower | undefined;
   /** See `Connection.wasAnsweredSince`. */
   readonly wasAnsweredSince?: ((ns: number) => boolean) | undefined;
   /** See `Connection.hasLostServersSince`. */
@@ -87,6 +90,7 @@ type Parts = Pick<
   | 'wasAnsweredSince'
   | 'hasLostServersSince'
   | 'activity'
+  | 'follower'
 >;
 
 export async function openWorkerContext(
@@ -122,6 +126,7 @@ export async function openWorkerContext(
     wasAnsweredSince: parts.wasAnsweredSince,
     hasLostServersSince: parts.hasLostServersSince,
     activity: parts.activity,
+    follower: parts.follower,
     mayHaveStalledSince,
     keyUsers: keyUsersOf(task),
     nameOf: keyNames(plan.keyPrefix),

@@ -1,7 +1,7 @@
 /** The sentences of a run: what went wrong stands above the tables, and the notes below them. */
 import { commandLine, withFullStop } from '../../base/command-line.js';
 import { formatCount, formatPercent, formatSettingMs, formatUs } from '../../base/units.js';
-import { firstFew, inWords, plural, rangeText } from '../../base/words.js';
+import { firstFew, inWords, plural, rangeText, countOf } from '../../base/words.js';
 import { layoutOf, exitCodes, type Result, type RunResult } from '../../contract/index.js';
 import { runsWithoutLock } from '../../measure/metrics/warnings/troubles.js';
 import { isExclusion } from '../../verify/checks/shared/run-checks.js';
@@ -43,8 +43,9 @@ import { shareZones, zoneSettingTexts } from './zones.js';
 import { assumedLeaseAnswer, outlastedAnswer } from './long-jobs.js';
 import { soakAnswer, soakNotes } from './soak.js';
 import { serialAnswer } from './traffic.js';
-import { hasOutageExcerpt, lastActivityTexts } from '../../measure/metrics/symptoms.js';
+import { hasOutageExcerpt, hungRequestOf, lastActivityTexts } from '../../measure/metrics/symptoms.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
+import { hungAnswer } from './one-request.js';
 
 /**
  * In the answer, a violation comes first, then a lock that stopped making progress, and then a run that cannot be
@@ -64,10 +65,12 @@ export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare
   const others = runs.filter((run) => !stuck.includes(run));
   const answer = [
     ...runs.flatMap(connectionsAnswer),
-    ...failureAnswer(broken.filter((run) => !runsWithoutLock(run))),
-    ...troubleAnswer(stuck),
+    ...failureAnswer(broken.filter((run) => !runsWithoutLock(run) && !hungRequestOf(run))),
+    ...runs.flatMap(hungAnswer),
+    ...failureAnswer(broken.filter((run) => hungRequestOf(run))),
+    ...troubleAnswer(stuck.filter((run) => !hungRequestOf(run))),
     ...sentencesOf(
-      runs.filter((run) => !hasOutageExcerpt(run)),
+      runs.filter((run) => !hasOutageExcerpt(run) && !hungRequestOf(run)),
       lastActivityTexts,
     ),
     ...runs.flatMap(serialAnswer),
@@ -87,8 +90,8 @@ export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare
       omitsFailedShare,
     ),
     ...assumedLeaseAnswer(runs),
-    ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run))),
-    ...runs.flatMap(lateAnswer),
+    ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run) && !hungRequestOf(run))),
+    ...runs.filter((run) => !hungRequestOf(run)).flatMap(lateAnswer),
     ...failureAnswer(broken.filter(runsWithoutLock)),
   ];
   const speed = speedFindings(result);
@@ -150,12 +153,20 @@ export function partialAnswer(result: Result): readonly string[] {
 /** The messages with which PostgreSQL and PgBouncer refuse a further connection. */
 const noConnection = /too many (clients|connections)|remaining connection slots|no more connections allowed/;
 
+/** A pool or a session for each client explains fewer connections per client than this. */
+const leakFactor = 10;
+
 /** Says that the load took all connections. That also locks out the other users of the server. */
-function connectionsAnswer({ strategy, errorTable }: RunResult): readonly string[] {
+function connectionsAnswer({ strategy, errorTable, serverLoad, contenders }: RunResult): readonly string[] {
   const kind = errorTable.kinds.find(({ message }) => noConnection.test(message));
   if (kind === undefined) return [];
+  const peak = serverLoad?.peakConnections ?? 0;
+  const advice =
+    peak > leakFactor * contenders
+      ? `The server had ${formatCount(peak)} open connections for ${countOf(contenders, 'client')}, so check that the lock closes them.`
+      : 'Use fewer --clients or --workers, or a smaller pool.';
   return [
-    `${strategy}: this load ran out of PostgreSQL connections, so other clients of that server may have been refused too. Use fewer --clients or --workers, or a smaller pool.`,
+    `${strategy}: this load ran out of PostgreSQL connections, so other clients of that server may have been refused too. ${advice}`,
   ];
 }
 

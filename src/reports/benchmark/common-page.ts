@@ -38,6 +38,7 @@ import { exactWaitsUpTo } from './waits.js';
 import { shareZones, zoneMapOf } from './zones.js';
 import type { OverviewParts } from './load-test-verdict.js';
 import { serverProgramsOf } from '../shared/tested-on.js';
+import { requestTraces } from './one-request.js';
 
 /** Builds the reports of one subject. A sweep passes all its runs as one result. */
 export interface SubjectReport {
@@ -154,7 +155,12 @@ export function timelineOf(run: RunResult): Timeline['locks'][number] {
 export function explained(runs: readonly RunResult[], tables: readonly Block[], isSweep = false): readonly Block[] {
   return withDiagnostics(
     simulatedLocks(runs, isSweep),
-    withViolations(runs, [...excerptTraces(runs), ...tables, ...unseenCommands(runs)]),
+    withViolations(runs, [
+      ...excerptTraces(runs),
+      ...requestTraces(isSweep ? [] : runs),
+      ...tables,
+      ...unseenCommands(runs),
+    ]),
   );
 }
 

@@ -26,7 +26,8 @@ it('shows the commands that matter for each job, over all rounds, and the key th
   const text = textOf({ ...seen, keys: 50 });
   expect(text).toMatch(/SET +4 +75 % +1.0 % +500us\n +INCR +1 +0 % +0 % +500us\n/);
   expect(text).toContain('ours: nearly every job uses "stats"');
-  expect([text.includes('PING'), textOf({ ...seen, keys: 1 }).includes('nearly every')]).toEqual([false, false]);
+  expect(text).toContain('ours also sent PING (2).');
+  expect([/PING +\d/.test(text), textOf({ ...seen, keys: 1 }).includes('nearly every')]).toEqual([false, false]);
 });
 
 it('shows a rare command if it is slow, and the number of jobs', () => {
@@ -34,7 +35,7 @@ it('shows a rare command if it is slow, and the number of jobs', () => {
   const kinds = [...usual, kind('KEYS', 5, { replyUs: 50_000 }), kind('PING', 5, { replyUs: 5000 })];
   const text = textOf(trafficOfRun([{ profile: { jobs: 20_000, kinds } }]));
   expect(text).toMatch(/counted in 20,000 jobs\n[^]* KEYS +0.00025 +0 % +0 % +10.0ms\n/);
-  expect(text).not.toContain('PING');
+  expect(text).not.toMatch(/PING +\d/);
 });
 
 it('has one row for a script whose text was sent in only one round', () => {

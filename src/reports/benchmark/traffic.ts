@@ -7,6 +7,7 @@ import { isExclusion, isViolation } from '../../verify/checks/shared/run-checks.
 import { shortNumber } from '../shared/changes.js';
 import type { LabelledLines, Trace } from '../shared/diagnostic-blocks.js';
 import { numberCell, type Column, type Table } from '../shared/page.js';
+import { hungRequestOf } from '../../measure/metrics/symptoms.js';
 
 const mostRows = 5;
 /** A kind has a row if it has at least this share of all commands, or of the time until their replies. */
@@ -26,6 +27,22 @@ function shownKinds({ kinds }: CommandProfile): readonly CommandKind[] {
   const meanUs = sum(kinds, ({ replyUs }) => replyUs) / sum(kinds, ({ count }) => count);
   const slow = kinds.filter((kind) => !main.includes(kind) && kind.replyUs / kind.count >= slowFactor * meanUs);
   return [...main, ...slow.slice(0, mostRows)];
+}
+
+function hiddenKindsTexts({ strategy, profile }: RunResult): readonly string[] {
+  const hidden = profile?.kinds.filter((kind) => !shownKinds(profile).includes(kind)) ?? [];
+  const names = hidden
+    .slice(0, mostRows)
+    .map(({ command, count }) => `${cut(command, longestCommand)} (${formatCount(count)})`);
+  const more = hidden.length > mostRows ? [`${hidden.length - mostRows} more`] : [];
+  return hidden.length === 0 ? [] : [`${strategy} also sent ${inWords([...names, ...more])}.`];
+}
+
+/** If nearly all releases send nothing, that is the design of the lock. */
+function silentReleaseTexts({ strategy, profile }: RunResult): readonly string[] {
+  const { silentReleases = 0, jobs = 0 } = profile ?? {};
+  if (silentReleases === 0 || silentReleases >= commonShare * jobs) return [];
+  return [`${strategy}: ${formatCount(silentReleases)} of ${countOf(jobs, 'release')} sent no command.`];
 }
 
 function commonKeyTexts({ strategy, keys, profile }: RunResult): readonly string[] {
@@ -76,6 +93,8 @@ export function profileTables(runs: readonly RunResult[]): readonly Table[] {
       columns,
       remarks: [
         'refused: the reply said no, such as nil, 0, false or no row. mean reply: for one command.',
+        ...runs.flatMap(hiddenKindsTexts),
+        ...runs.flatMap(silentReleaseTexts),
         ...runs.flatMap(commonKeyTexts),
       ],
     },
@@ -123,9 +142,14 @@ function traceOf(strategy: string, { kind, fromMs, untilMs, lines, omitted }: Ex
 
 /** The short report has only the first excerpt. An overlap that broke no guarantee has none. */
 export function excerptTraces(runs: readonly RunResult[]): readonly Trace[] {
-  const traces = runs.flatMap(({ strategy, excerpts = [], verdicts }) => {
-    const hasTwoHolders = verdicts.filter(isExclusion).some(isViolation);
-    return excerpts.filter(({ kind }) => kind !== 'overlap' || hasTwoHolders).map((one) => traceOf(strategy, one));
+  const traces = runs.flatMap((run) => {
+    const { strategy, excerpts = [], verdicts } = run;
+    const hung = hungRequestOf(run);
+    const isShown = {
+      overlap: verdicts.filter(isExclusion).some(isViolation),
+      outage: hung === undefined || hung.hasUnknownClient === true,
+    };
+    return excerpts.filter(({ kind }) => isShown[kind]).map((one) => traceOf(strategy, one));
   });
   return traces.map((trace, at) => ({ ...trace, ...(at === 0 ? { isLeading: true } : { isDetail: true }) }));
 }

@@ -108,6 +108,7 @@ function testedLines({ coverage }: Simulation, scorecardCommand: string | null):
   return [
     // The scorecard covers failovers, so they need no line of their own.
     ...coverageLines({ ...coverage, leftOut: coverage.leftOut.filter((name) => name !== 'sentinel') }),
+    { label: 'Not tested', text: 'granted-late, which most locks have. To test it, add --fault pause-acquire' },
     { label: 'Not tested', text: 'failovers, and restarts that lose data. To test them:', code: scorecardCommand },
   ];
 }

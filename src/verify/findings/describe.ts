@@ -157,7 +157,9 @@ function exclusionFacts(history: TestCaseHistory, violation: Violation): readonl
   if (cause?.kind === 'not-taken' && request !== undefined && different !== undefined)
     return [different, sentByText(history, request)];
   const token = commonToken(history, violation);
-  const same = token !== undefined && `Both had the same token: ${wordText(history, 'value', token)}`;
+  const same =
+    token !== undefined &&
+    `Both had the same token: ${wordText(history, 'value', token)}. An owner check needs a new random token for each acquire`;
   if (cause !== undefined) return [causeText(history, cause, request, ms ?? 0), same, answer];
   return [
     ms !== undefined && `${clients[1]}'s call returned after ${formatMs(ms)}, while its job was still running`,

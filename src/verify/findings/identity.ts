@@ -4,13 +4,26 @@ import { leaseOf } from '../test-cases/lease.js';
 import { lockNames } from '../test-cases/test-case.js';
 import type { Violation } from '../test-cases/violation.js';
 
-/** Returns the token in the blamed request if both its sender and the other holder took the lock with only that token. */
+/** Returns the token in the blamed request if a client that was refused had asked for the lock with the holder's token. */
+function tokenOfRefused(history: TestCaseHistory, holder: Job, request: Request): string | undefined {
+  const call = history.calls.findLast(({ client }) => client === request.sender.client);
+  if (call === undefined || call.client === holder.call.client) return undefined;
+  const earlier = requestsOf(history, call.process, call.calledMs, request.atMs).filter((one) => one !== request);
+  const attempt = earlier.find(({ sender }) => sender.client === call.client);
+  const tokens = leaseOf(history, holder).takes[request.server]?.tokens ?? [];
+  const isShared = tokens.every((token) => attempt?.commands.flat().includes(token));
+  const key = history.facts.keys[holder.call.lock];
+  return tokens.find((token) => isShared && token !== key && request.commands.flat().includes(token));
+}
+
+/** Returns the token in the blamed request if both its sender and the other holder asked for the lock with only that token. */
 export function commonToken(history: TestCaseHistory, { cause, request }: Violation): string | undefined {
   if (cause?.kind !== 'changed' || request === undefined) return undefined;
   const own = history.jobs.findLast(
     ({ call, enteredMs }) => call.client === request.sender.client && enteredMs < request.atMs,
   );
-  if (own === undefined || own.call.client === cause.job.call.client) return undefined;
+  if (own === undefined) return tokenOfRefused(history, cause.job, request);
+  if (own.call.client === cause.job.call.client) return undefined;
   const [mine, theirs] = [own, cause.job].map((job) => leaseOf(history, job).takes[request.server]);
   if (mine == null || theirs == null || mine === theirs || mine.tokens.join() !== theirs.tokens.join())
     return undefined;

@@ -51,6 +51,17 @@ const baseCasesOfPart: Partial<Readonly<Record<LockTestPart, readonly string[]>>
   waiting: ['waiter'],
 };
 
+function probesOf(
+  { abortsJobs, protection, lateGrant }: SearchResult,
+  withReplay: (finding: LockFinding) => LockFinding,
+): Pick<LockTest, 'abortsJobs' | 'protection' | 'lateGrant'> {
+  return {
+    ...(abortsJobs && { abortsJobs }),
+    ...(protection && { protection }),
+    ...(lateGrant !== undefined && { lateGrant: lateGrant && withReplay(lateGrant) }),
+  };
+}
+
 export function lockTestOf({ strategy, result, learned, usedServers, lockWords, asked }: Searched): LockTest {
   const { facts, notes, keyParts, standingSuffixes, handOverMs } = learned;
   const isOnOneServer =
@@ -63,11 +74,12 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     ...(learned.isRenewalUnseen ? { isRenewalUnseen: true as const } : {}),
     leftOut: [...result.coverage.leftOut, ...(isOnOneServer ? ['sentinel', 'redis-cluster'] : [])],
   };
-  const traced = result.findings.map(({ story, ...finding }): LockFinding => ({
+  const withReplay = ({ story, ...finding }: LockFinding): LockFinding => ({
     ...finding,
     ...(story === undefined ? {} : { story: { ...story, number: numberOf(story.trouble, asked) } }),
     ...(story === undefined ? {} : { lockWords }),
-  }));
+  });
+  const traced = result.findings.map(withReplay);
   // A trial run shows the same problem as a test case with the same rule, and needs no fault.
   const findings = [...traced.filter(({ rule }) => !notes.some((note) => note.rule === rule)), ...notes].map(
     (finding): LockFinding =>
@@ -87,8 +99,7 @@ export function lockTestOf({ strategy, result, learned, usedServers, lockWords, 
     coverage,
     handOverMs,
     renews: facts.renewal !== null,
-    ...(result.abortsJobs && { abortsJobs: true }),
-    ...(result.protection && { protection: result.protection }),
+    ...probesOf(result, withReplay),
     ...(facts.endsWithConnection === true ? { endsWithConnection: true } : {}),
     ...(learned.waitsByItself && { waitsByItself: true }),
     ...(learned.replicaWait && { replicaWait: learned.replicaWait }),

@@ -21,11 +21,12 @@ import {
   type Candidate,
   type FinishedBaseCase,
 } from '../test-cases/enumerate.js';
-import { hasBlockingBug, type Outcome } from '../test-cases/outcome.js';
+import { hasBlockingBug, hasBug, type Outcome } from '../test-cases/outcome.js';
 import { baseCasesFor, randomTestCase, type BaseCase } from '../test-cases/base-cases.js';
 import { probeProtection } from '../test-cases/protection.js';
 import type { SearchPhase, SearchProgress } from './search-progress.js';
 import type { TestCaseFault, TestCase } from '../test-cases/test-case.js';
+import { findLateGrant } from './late-grant.js';
 
 /** Runs test cases against a lock, in simulated or in real time. */
 export interface Runner extends TestCaseTracer {
@@ -66,6 +67,8 @@ export interface SearchResult {
   readonly refusal: TestCaseTrace | null;
   readonly abortsJobs?: true;
   readonly protection?: Protection;
+  /** See `LockTest.lateGrant`. */
+  readonly lateGrant?: LockFinding | null;
   /** The single test case that was asked for. */
   readonly played?: TestCaseTrace;
 }
@@ -120,6 +123,7 @@ export class Search {
   #refusal: TestCaseTrace | null = null;
   #single: TestCaseTrace | null = null;
   #protection: Protection | null = null;
+  #lateGrant: LockFinding | null | undefined;
 
   constructor(
     private readonly runner: Runner,
@@ -190,6 +194,7 @@ export class Search {
       this.#counts.aborts += Number(outcome.hasAborted === true);
       return outcome;
     });
+    this.#lateGrant = await findLateGrant(this.runner, this.#baseCases);
   }
 
   async #search(): Promise<void> {
@@ -276,6 +281,7 @@ export class Search {
       refusal: this.#refusal,
       ...(this.#counts.aborts > 0 && { abortsJobs: true }),
       ...(this.#protection && { protection: this.#protection }),
+      ...(this.#lateGrant !== undefined && { lateGrant: this.#lateGrant }),
       ...(this.#single && { played: this.#single }),
     };
   }
@@ -332,6 +338,7 @@ export class Search {
       for (let next; group.length < size && (next = rest.next()).done !== true;)
         if (!this.#isBrief || next.value.isFirstOfKind !== false) group.push(next.value);
       if (group.length === 0) return;
+      options.onProgress({ phase, share: this.#shareOf(phase), finished: this.#testCaseCount });
       const outcomes = await runner.runTestCases(
         group.map(({ testCase }) => testCase),
         { isImpatient: this.#findings.needsLongWait },
@@ -355,8 +362,9 @@ export class Search {
         for (const suspect of outcome.suspects) suspects.push({ suspect, ...candidate, isBaseCase: phase === 'plots' });
         if (outcome.refusedWrites > 0) this.#refusal ??= (await runner.trace(candidate.testCase, {})).story;
       }
+      if (runner.time === 'real' && outcomes.some(hasBug))
+        options.onProgress({ phase: 'proof', share: null, finished: this.#testCaseCount });
       await this.#findings.follow(suspects);
-      options.onProgress({ phase, share: this.#shareOf(phase), finished: this.#testCaseCount });
     }
   }
 }

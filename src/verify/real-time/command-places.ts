@@ -8,10 +8,11 @@ import { commandPlaceIn } from '../../user-code/generic-wrapper.js';
 
 /** Call this in the client process, before it loads the lock. Reports a statement without its parameters. */
 export async function watchCommands(file: string, report: (command: string, place: Place) => void): Promise<void> {
-  await onClientCommands(file, (backend, read) => {
+  await onClientCommands(file, ({ backend, read, go }) => {
     const place = commandPlaceIn(stackHere());
     if (place !== null)
       for (const words of read().commands) report(backend === 'postgres' ? words[0] : words.join(), place);
+    return go();
   });
 }
 

@@ -155,6 +155,17 @@ export function baseCasesFor(facts: LockProfile): readonly BaseCase[] {
       baseCase('long-job-beside-waiter', [], [long(1, 0, 2.5 * leaseMs), client(1, 100)], [2, 3]),
       baseCase('dead-after-long-job', [], [long(1, 0, 1.5 * leaseMs, { end: 'dies' })], [2, 3]),
     ),
+    // The first job loses its lease. That must leave nothing behind in the process that harms the second one.
+    ...onlyIf(
+      facts.renewal !== null,
+      baseCase(
+        'long-job-after-lost-lease',
+        [],
+        [long(1, 0, 2.5 * leaseMs), long(1, 4 * leaseMs, 2.5 * leaseMs)],
+        [2, 3],
+        fault('pause-holder', facts.firstJobStep ?? copiesOf(facts) + 1, leaseMs + lateMs),
+      ),
+    ),
     baseCase('short-jobs-in-one-process', [], shortLocalJobs(facts), [2]),
     baseCase('dead-after-other-job', [], [client(1, 0, 50), client(2, 200, 50, { end: 'dies' }), client(3, 400)], [4]),
     baseCase(

@@ -49,7 +49,9 @@ export function evaluate(history: TestCaseHistory, strict: StrictRules = {}): Te
     ...blockedForEver(history),
     ...livelocks(history),
     ...endlessCalls(history),
-    ...(strict.lateGrants === true ? lateGrants(history, leases) : []),
+    ...(strict.lateGrants === true || history.faults.some(({ kind }) => kind === 'pause-acquire')
+      ? lateGrants(history, leases)
+      : []),
     ...late.flatMap(([job]) => (job.fence === null ? about('late-write', 'late-write', job.leftMs, job) : [])),
   ];
   const [first] = bugs.toSorted((a, b) => a.atMs - b.atMs);

@@ -174,6 +174,7 @@ export async function learn(given: Prober, shape: LockShape, runTtlMs = defaultT
     ...(outside?.endsWithConnection === true ? { endsWithConnection: true } : {}),
     keys: [key, otherKey],
     showsLease: lease.showsLease,
+    firstJobStep: first.history.steps.find(({ request }) => request === null)?.number,
     usesScripts: first.history.requests.some(({ signature }) => /[\da-f]{40}|FCALL/.test(signature)),
     keptMs: kept === undefined || !lease.showsLease ? 0 : (kept.expiresInMs ?? Infinity) + listedAfterMs.left,
     longestKeyMs: latest(

@@ -37,6 +37,8 @@ export interface LockProfile {
   /** True if the lock has a `withLock` method that runs a callback, instead of `acquire` and `release`. */
   readonly runsJobs: boolean;
   readonly usesScripts: boolean;
+  /** The step at which the first job of a new process starts, if nobody else wants the lock. */
+  readonly firstJobStep?: number | undefined;
   /** Time in ms for which the lock stays held after a successful job. Zero if it is released at once. */
   readonly keptMs: number;
   /** Longest remaining TTL in ms among the keys that stay on the servers after a job. */

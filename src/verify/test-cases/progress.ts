@@ -15,7 +15,7 @@ import {
   type Request,
   type Waiter,
 } from './history.js';
-import { leaderOf, type Leader } from './election.js';
+import { leaderOf, sessionLeaderOf, type Leader } from './election.js';
 import { isValidAt, type Leases } from './lease.js';
 import { connectionEndOf, keptBySession, misplacedUnlock } from './sessions.js';
 import type { Violation } from './violation.js';
@@ -121,7 +121,8 @@ function lastIdleRenewal(history: TestCaseHistory, idleMs: number): KeyState | n
 
 /** Returns the leader of a declared election if it has kept its lease without a job for the whole end of the run. */
 function idleLeader(history: TestCaseHistory, idleMs: number): Leader | null {
-  return leaderOf(history, lastIdleRenewal(history, idleMs));
+  const process = sessionLeaderOf(history);
+  return process === null ? leaderOf(history, lastIdleRenewal(history, idleMs)) : { process };
 }
 
 function endlessRenewal(history: TestCaseHistory, idleMs: number): Violation | null {

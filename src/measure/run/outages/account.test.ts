@@ -141,20 +141,25 @@ describe('the outages of a round', () => {
   });
 
   it.each([
-    [14_999, 'not decided'],
-    [15_000, 'no recovery'],
-  ])('include that of one stuck process, in a failover run of %s ms: %s', (closeMs, recovery) => {
-    const stuck = { fromMs: 2000, untilMs: closeMs };
-    const gaps = [{ ...stuck, isLast: true, demands: [{ ...stuck, heldUntilMs: -Infinity, hasFailed: true }] }];
-    const steps = [1000, 3000].map((atMs) => ({ atMs, what: '', server: null }));
-    const round = account({
-      faults: [{ record: { ...kill, name: 'failover', steps }, preparationStartMs: 1000 }],
-      strategy: { failover: { lock: 'mine', how: 'crash' } },
-      failover: { closeMs, newProcessMs: null, processes: [{ gaps, lastError: null, unansweredMs: 0 }] },
-    });
-    expect(round.outages).toEqual([outage(1000, closeMs, false)]);
-    expect(round.failover).toMatchObject({ lock: 'mine', how: 'crash', recovery });
-  });
+    [14_999, 'not decided', 1],
+    [15_000, 'no recovery', 1],
+    [6999, 'not decided', 0],
+    [7000, 'no recovery', 0],
+  ])(
+    'include that of one stuck process, in a failover run of %s ms: %s, with %s replicas',
+    (closeMs, recovery, replicas) => {
+      const stuck = { fromMs: 2000, untilMs: closeMs };
+      const gaps = [{ ...stuck, isLast: true, demands: [{ ...stuck, heldUntilMs: -Infinity, hasFailed: true }] }];
+      const steps = [1000, 3000].map((atMs) => ({ atMs, what: '', server: null }));
+      const round = account({
+        faults: [{ record: { ...kill, name: 'failover', steps }, preparationStartMs: 1000 }],
+        strategy: { failover: { lock: 'mine', how: 'crash' }, topology: { kind: 'single', nodes: 1, replicas } },
+        failover: { closeMs, newProcessMs: null, processes: [{ gaps, lastError: null, unansweredMs: 0 }] },
+      });
+      expect(round.outages).toEqual([outage(1000, closeMs, false)]);
+      expect(round.failover).toMatchObject({ lock: 'mine', how: 'crash', recovery });
+    },
+  );
 
   it('give no verdict on a failover without its records', () => {
     expect(account({ strategy: { failover: { lock: 'mine', how: 'crash' } } })).not.toHaveProperty('failover');
