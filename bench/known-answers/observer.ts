@@ -8,7 +8,7 @@ import { freeKeys, lockbench, warm, within, type Part, type Row, type Table, typ
 
 const fileOf = (name: string): string => `./test-data/round-trips/${name}.mjs`;
 const load = `--workers 1 ${freeKeys} --stories 0 --warmup 2s --duration 1500ms`;
-const turns = 5;
+const turns = 6;
 const locks = [
   { name: '`SET NX PX`', adapter: fileOf('like-single'), full: fileOf('like-single-full') },
   { name: '`redlock` 5', adapter: fileOf('redlock-5'), full: 'redlock-v5@profile=default,nodes=1' },

@@ -83,7 +83,8 @@ describe('the lease of an adapter', () => {
       recordedRounds(plan, withTest(plan.strategies[0], new Map([[plan.strategies[0].label, test]])));
     const searched: LockTest = omit(flawless, 'isUnsearched');
     const withBug = { ...searched, findings: [{ name: 'late-release', isMistake: true }] } as unknown as LockTest;
-    expect([searched, flawless, withBug].map(roundsAfter)).toEqual([1, 2, 2]);
+    const incomplete: LockTest = { ...searched, untested: ['faults'] };
+    expect([searched, flawless, withBug, incomplete].map(roundsAfter)).toEqual([1, 2, 2, 2]);
   });
 
   it('is in the result, while the lock still gets the TTL', async () => {

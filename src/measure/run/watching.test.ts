@@ -1,15 +1,18 @@
 /** Runs adapters on a real server, to see which rounds are watched and what a failure in an unwatched round does. */
+import { readFileSync } from 'node:fs';
 import { afterAll, expect, it } from 'vitest';
 import type { Plan, Result } from '../../contract/index.js';
 import { openCatalogue } from '../../plan/catalogue.js';
 import type { RawOptions } from '../../plan/options.js';
 import { resolvePlan } from '../../plan/resolve.js';
+import { bench, makeTempFolder, removeTempFolders } from '../../cli/testing.js';
 import { readRounds } from '../../stored/round.js';
 import { lockFiles } from './lock-files.testing.js';
 import { mayBeUnwatched } from './watching.js';
 
 const { file, measure, remove } = lockFiles();
 afterAll(remove);
+afterAll(removeTempFolders);
 
 const catalogue = await openCatalogue();
 const free = { 'key-choice': 'own', hold: '0', think: '0' };
@@ -76,3 +79,38 @@ it('keeps one refusal too', async () => {
   const { runs } = await run(adapter('refuses.mjs', 'if (calls === 200) return null;'));
   expect([runs[0].isWatched, runs[0].requests.gaveUp]).toEqual([true, 1]);
 });
+
+it('counts the commands of a published library too', async () => {
+  const { runs } = await measure({ ...free, strategy: 'redlock-v5@nodes=1', duration: '300ms' });
+  expect(runs[0]).toMatchObject({ isWatched: false, commandsPerGrant: expect.closeTo(2, 1) });
+});
+
+it('drops the unwatched uncontended rounds of all locks', async () => {
+  // A pause between two calls is the turn of the other lock, so both have had a round when this one throws.
+  const before = `const now = performance.now();
+    globalThis.turns = (globalThis.turns ?? 0) + Number(now - (globalThis.last ?? -1e9) > 100);
+    globalThis.last = now;
+    if (globalThis.turns > 2 && !key.includes('watched:')) throw new RangeError('broken');`;
+  const strategy = `${adapter('steady.mjs')},${adapter('later.mjs', before)}`;
+  const { runs } = await measure({ strategy, env: 'REDIS_URL' }, undefined, (plan) => ({
+    ...plan,
+    measurements: [{ ...plan.measurements[0], windows: 6, windowMs: 120 }],
+  }));
+  expect(runs.map(({ freeKey }) => [freeKey!.isWatched, freeKey!.windows.length])).toEqual([
+    [true, 6],
+    [true, 6],
+  ]);
+});
+
+it('keeps watching in all later parts of a comparison', async () => {
+  const log = file('kinds.txt', '');
+  const before = `if (calls % 20 === 0) {
+    const isWatched = key.includes('watched:');
+    process.getBuiltinModule('fs').appendFileSync(${JSON.stringify(log)}, isWatched ? 'w' : 'u');
+    if (!isWatched) throw new Error('broken');
+  }`;
+  const lock = adapter('compared.mjs', before);
+  const words = ['--baseline', lock, '--candidate', lock, '--env', 'REDIS_URL', '--budget', '9s'];
+  await bench(['compare', ...words, '--out', makeTempFolder()]).ended;
+  expect(readFileSync(log, 'utf8')).toMatch(/^u+w+$/);
+}, 120_000);

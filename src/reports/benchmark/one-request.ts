@@ -61,6 +61,6 @@ export function hungAnswer(run: RunResult): readonly string[] {
   const last = lines.findLast(({ isOpen }) => isOpen);
   const where = last?.place ? ` The one that got furthest stopped at ${last.place}.` : '';
   return [
-    `${run.strategy}: ${countOf(hungCount, 'request')} hung for up to ${formatMs(waitMs)}, while no job ran on ${hungCount === 1 ? 'its key' : 'their keys'}.${where}`,
+    `${run.strategy}: ${countOf(hungCount, 'request')} hung for up to ${formatMs(waitMs)}, also while no job ran on ${hungCount === 1 ? 'its key' : 'their keys'}.${where}`,
   ];
 }

@@ -1,4 +1,5 @@
 import { afterAll, expect, it } from 'vitest';
+import { comparedVersions, type AgainstPlan } from '../../measure/compare/against.js';
 import { newLateGrant } from '../../measure/compare/new-bugs.js';
 import { lockFiles } from '../../measure/run/lock-files.testing.js';
 import { planOf } from '../../measure/run/testing.js';
@@ -39,7 +40,13 @@ it('calls a late grant a new bug only if the old version was tested and had none
     newLateGrant(careless, careful),
     newLateGrant(null, careless),
     newLateGrant({}, careless),
-    newLateGrant(careful, careless, ['granted-late']),
   ];
   expect(harmless.flat()).toEqual([]);
+  const bugsWith = async (accepted: string[]) => {
+    const [before, now] = [careful, careless].map((test) => ({ ...test, strategy: plan.strategies[0] }));
+    const against = { accepted, thresholds: [] } as unknown as AgainstPlan;
+    const { newMistakes } = await comparedVersions(before, now, null, against, new AbortController().signal);
+    return newMistakes.map(({ name }) => name);
+  };
+  expect([await bugsWith([]), await bugsWith(['granted-late'])]).toEqual([['granted-late'], []]);
 });

@@ -75,14 +75,19 @@ export class FollowedRequest {
     const gapNs = step.startNs - this.#idleSinceNs;
     if (this.#running === 0 && gapNs >= shortestGapNs) this.#addGap(gapNs);
     this.#running += 1;
-    if (this.steps.length < mostSteps) this.steps.push(step);
-    else this.omitted += 1;
+    this.#store(step);
+  }
+
+  /** The latest steps say where a request has stopped, so a full list loses one from its middle. */
+  #store(step: Step): void {
+    if (this.steps.push(step) > mostSteps) this.omitted += this.steps.splice(mostSeparateSteps, 1)[0].count;
   }
 
   #addGap(tookNs: number): void {
     const gap = this.#stepOf('gap', 'gap', this.#idleSinceNs);
     gap.tookNs = tookNs;
-    if (this.steps.length < mostSteps) this.#fold(this.steps[this.steps.push(gap) - 1]);
+    this.#store(gap);
+    this.#fold(gap);
   }
 
   begin(kind: Step['kind'], name: string = kind): Step {

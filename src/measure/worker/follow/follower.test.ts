@@ -58,6 +58,7 @@ describe('the slowest request', () => {
     expect(paused.text).toBe('lockbench waits to retry, after acquire returns without the lock');
     expect([refused.count > 12, paused.count]).toEqual([true, refused.count]);
     expect(runs[0].request!.lines.length).toBeLessThan(9);
+    expect([paused.isOpen, paused.ms >= paused.count]).toEqual([undefined, true]);
     expect(
       requestTraces([{ ...runs[0], request: { ...runs[0].request!, isSlowAtOnce: undefined as never } }]),
     ).toMatchObject([{ isDetail: true }]);
@@ -80,6 +81,15 @@ it('prefers a request that failed, with the reply that its lock has swallowed', 
     ['fails.mjs:1', expect.stringMatching(/^HGET KEY → error: ERR wrong number of arguments/)],
     ['fails.mjs:4', 'sleeps'],
     ['fails.mjs:4', 'acquire throws RangeError: no lock'],
+  ]);
+});
+
+it('shows a request whose release has thrown', async () => {
+  const release = "await send('DEL', key); throw new RangeError('too late');";
+  const { runs } = await run(adapter('release', clients.ioredis, '', release));
+  expect([runs[0].request!.kind, rowsOf(runs[0]).at(-1)]).toEqual([
+    'failed',
+    ['release.mjs:7', 'release throws RangeError: too late'],
   ]);
 });
 
@@ -110,6 +120,8 @@ it('leads with requests that hang, also if that began in an unwatched round', as
     [null, 'acquire has not returned'],
   ]);
   const { answer } = summaryOfRun(result);
-  expect(answer[0]).toMatch(/^hangs: 2 requests hung for up to .*, while no job ran on their keys.* hangs.mjs:1\.$/);
+  expect(answer[0]).toMatch(
+    /^hangs: 2 requests hung for up to .*, also while no job ran on their keys.* hangs.mjs:1\.$/,
+  );
   expect(answer.join()).not.toContain('too short');
 }, 60_000);

@@ -132,7 +132,8 @@ export class Follower {
       ...(!this.#hasSeenCommands && { hasUnknownClient: true }),
     });
     const hung = [...this.#open].filter(
-      ({ key, startNs }) => ns - Math.max(startNs, this.#grantedNs.get(key) ?? 0) > standstillNs,
+      ({ key, startNs, stage }) =>
+        stage !== 'job' && ns - Math.max(startNs, this.#grantedNs.get(key) ?? 0) > standstillNs,
     );
     const ended = (['failed', 'gave up', 'slowest'] as const).flatMap((kind) => {
       const request = this.#kept[kind];
