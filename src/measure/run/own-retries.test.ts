@@ -14,7 +14,8 @@ import { realEnv } from '../worker/worker-context.js';
 import { withTest } from './own-locks.js';
 
 const usual: RetryPlan = { ...defaultRetry, onlyIfSingleAttempt: true };
-const testOf = (waits: boolean) => ({ findings: [], untested: [], ...(waits && { waitsByItself: true }) }) as unknown as LockTest;
+const testOf = (waits: boolean) =>
+  ({ findings: [], untested: [], ...(waits && { waitsByItself: true }) }) as unknown as LockTest;
 const runOf = (retry: RetryPlan, waits: boolean, tries = 20) =>
   run('ours', { file: './ours.mjs', retry, lockTest: testOf(waits), attempts: 10, tries });
 
