@@ -13,7 +13,10 @@ it('sees the queries of the CommonJS build that postgres.js 3 has', async () => 
   writeFileSync(file, "exports.Query = class { strings = ['DELETE FROM a WHERE b = ', '']; args = [7]; handle() {} };");
   const { Query } = createRequire(file)(file) as { Query: new () => { handle(): void } };
   const seen: unknown[] = [];
-  await onClientCommands(file, ({ backend, read }) => seen.push(backend, read().commands));
+  await onClientCommands(file, ({ backend, read, go }) => {
+    seen.push(backend, read().commands);
+    return go();
+  });
   new Query().handle();
   expect(seen).toEqual(['postgres', [['DELETE FROM a WHERE b = $1', '7']]]);
 });
@@ -21,7 +24,10 @@ it('sees the queries of the CommonJS build that postgres.js 3 has', async () => 
 it('sees the queries of a client of pg that belongs to no pool', async () => {
   const { Client } = createRequire(import.meta.url)('pg') as { Client: new () => { query(...args: unknown[]): void } };
   const seen: unknown[] = [];
-  await onClientCommands(import.meta.filename, ({ isPool, read }) => seen.push(isPool, read().commands));
+  await onClientCommands(import.meta.filename, ({ isPool, read, go }) => {
+    seen.push(isPool, read().commands);
+    return go();
+  });
   new Client().query('DELETE FROM a WHERE b = $1', [Object.create(null)]);
   expect(seen).toEqual([false, [['DELETE FROM a WHERE b = $1', 'object']]]);
 });
