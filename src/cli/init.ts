@@ -6,7 +6,7 @@ import { shellQuoted } from '../base/shell-text.js';
 import { readTextFile } from '../base/small-file.js';
 import { printable } from '../base/terminal-text.js';
 import { parseDurationMs } from '../base/units.js';
-import { sourceTexts } from '../rules/lock-sources.js';
+import { nearestChoiceText, sourceTexts } from '../rules/lock-sources.js';
 import { isEsModule, tsconfigOf } from '../user-code/project-compiler.js';
 import { parsedOption, type Args } from './args.js';
 import { codeLike, forIoredis4, isDesign, type CodeSettings, type Design } from './generated-lock.js';
@@ -37,7 +37,7 @@ export async function initCommand(args: Args): Promise<number> {
 }
 
 function refuseWithoutCode(like: string): void {
-  const hint = isDesign(like) ? undefined : sourceTexts(like).at(0);
+  const hint = isDesign(like) ? undefined : (nearestChoiceText(like) ?? sourceTexts(like).at(0));
   if (hint !== undefined) throw new LockbenchError('BAD_ARGUMENT', `--like has no code for ${like}`, hint);
 }
 

@@ -3,11 +3,11 @@
  * the highest possible request rate.
  */
 import { createHash } from 'node:crypto';
-import { LockbenchError, type Plan, type Result, type VariedOption } from '../contract/index.js';
+import { LockbenchError, type Plan, type VariedOption } from '../contract/index.js';
 import { wallClock } from '../base/clock.js';
 import { combinationsOf } from '../plan/sweep.js';
 import { loadAppReport, runPage } from '../reports/benchmark/page.js';
-import type { Page } from '../reports/shared/page.js';
+import { pointPage } from '../reports/sweep/point-page.js';
 import { resultsOf } from '../reports/sweep/measured.js';
 import { readHistograms } from '../stored/run.js';
 import { sweepPage } from '../reports/sweep/page.js';
@@ -161,28 +161,15 @@ async function prepare(
       if (result.partial) note(`completed runs are saved in ${result.folder}. To resume, run the same command again`);
       const shown = withFaultTextsOfRuns(result);
       const results = resultsOf(shown).map((one) => one.result);
-      const page = sweepPage(shown, await loadAppReport(results.flatMap(({ runs }) => runs)));
-      await saveLinkedReports(page, results, note);
+      const appReport = await loadAppReport(results.flatMap(({ runs }) => runs));
+      const page = sweepPage(shown, appReport);
+      for (const { settings, result: one } of resultsOf(shown)) {
+        const { folder } = one;
+        if (folder === null) continue;
+        const own = runPage(one, { histograms: () => readHistograms(folder), appReport });
+        await saveReports(folder, pointPage(own, shown, settings), note);
+      }
       return saveAndPublish(reports, page, result.exitCode, note);
     },
   };
-}
-
-/** Writes the report of each run to which a table links. Such a run always tests an adapter, and never an app. */
-async function saveLinkedReports(
-  { blocks }: Page,
-  results: readonly Result[],
-  note: (text: string) => void,
-): Promise<void> {
-  const linked = blocks.flatMap((block) =>
-    block.kind === 'table' ? block.rows.flatMap(({ link }) => link ?? []) : [],
-  );
-  for (const result of results) {
-    const { folder } = result;
-    if (folder === null || !linked.includes(folder)) continue;
-    const page = runPage(result, {
-      histograms: () => readHistograms(folder),
-    });
-    await saveReports(folder, page, note);
-  }
 }

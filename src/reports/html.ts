@@ -15,7 +15,7 @@ import { script } from './html/script.js';
 import { foldable, folded, foldedList, listOf, section } from './html/sections.js';
 import { style } from './html/style.js';
 import { everyFigure, filterOf, isLong, matrixOf, mostColumns, tableOf } from './html/tables.js';
-import { notesAfterOverview, withLoadOnce } from './shared/first-screen.js';
+import { noted, notesAfterOverview, withLoadOnce } from './shared/first-screen.js';
 import type { Block, Finding, Note, Page, Reporter, ReportStyle, Table } from './shared/page.js';
 
 export default {
@@ -125,7 +125,9 @@ function bodyOf(page: Page, labels: readonly string[]): readonly Part[] {
   const others = later.filter((block) => !urgent.includes(block) && !figures.includes(block));
   const [chart = nothing, ...charts] = orderedCharts(page, labels);
   const main = [chart, ...breakdownSections(page)];
-  const notes = notesOf(notesAfterOverview(page));
+  // The first screen has room for one doubt.
+  const doubts = verdict.kind === 'load-test' ? noted('always', verdict.overview.caveats.slice(1)) : [];
+  const notes = notesOf([...doubts, ...notesAfterOverview(page)]);
   const rest = partsOf([...others, ...page.blocks.filter(isFolded)]);
   if (verdict.kind === 'load-test') {
     const { overview } = verdict;

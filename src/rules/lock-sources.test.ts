@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { isDesign } from '../cli/generated-lock.js';
 import { bench } from '../cli/testing.js';
 import { openCatalogue } from '../plan/catalogue.js';
-import { generatedFor, sourceOf, sourceTexts } from './lock-sources.js';
+import { nearestChoiceText, generatedFor, sourceOf, sourceTexts } from './lock-sources.js';
 
 it.each([
   ['single-fair', 'To use single-fair in your app: npx lockbench init lock.ts --like single-fair'],
@@ -16,7 +16,8 @@ it.each([
     'The nearest choice to redlock@quorum=all for your app is redlock, which lacks quorum=all: npx lockbench init lock.ts --like redlock',
   ],
 ])('says how to get %s', (strategy, text) => {
-  expect(sourceTexts(strategy)).toEqual([text]);
+  const isExact = text.startsWith('To use');
+  expect([sourceTexts(strategy), nearestChoiceText(strategy)]).toEqual(isExact ? [[text], undefined] : [[], text]);
 });
 
 it('has a package or generated code for every built-in lock', async () => {
@@ -33,8 +34,8 @@ it.each(['redlock-v5', 'sesamecare-redlock', 'redlock-universal', 'simple-redis-
   },
 );
 
-it('offers no substitute that has failed a check', () => {
-  expect([sourceTexts('setnx', ['single']).length, sourceTexts('setnx', ['redlock']).length]).toEqual([0, 1]);
+it('offers no lock that has failed a check', () => {
+  expect([['single'], ['redlock']].map((failed) => sourceTexts('single', failed).length)).toEqual([0, 1]);
 });
 
 it('chooses the generated lock by the servers', () => {

@@ -56,16 +56,19 @@ export function sourceOf(strategy: string): LockSource | null {
 }
 
 /**
- * Returns the line that leads from a result to the code. Empty for a lock that has neither code nor a substitute.
+ * Returns the line that leads from a result to the code. Empty unless that code is exactly the lock that was measured.
  * @param failed The locks that have failed a check, and must not be offered
  */
 export function sourceTexts(strategy: string, failed: readonly string[] = []): readonly string[] {
   const source = sourceOf(strategy);
-  if (source === null || failed.includes(strategy)) return [];
-  const { command, substitute } = source;
-  if (substitute === undefined) return [`To use ${strategy} in your app: ${command}`];
-  if (failed.includes(substitute.design)) return [];
-  return [`The nearest choice to ${strategy} for your app is ${substitute.text}: ${command}`];
+  const isOffered = source !== null && source.substitute === undefined && !failed.includes(strategy);
+  return isOffered ? [`To use ${strategy} in your app: ${source.command}`] : [];
+}
+
+/** Names the lock that comes closest to one without code of its own. Undefined if there is none. */
+export function nearestChoiceText(strategy: string): string | undefined {
+  const { command, substitute } = sourceOf(strategy) ?? {};
+  return substitute && `The nearest choice to ${strategy} for your app is ${substitute.text}: ${command}`;
 }
 
 /** Returns the generated lock for these servers. Null if there is none. */

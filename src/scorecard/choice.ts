@@ -58,7 +58,7 @@ function fastestOf(rows: readonly ScorecardRow[]): readonly ScorecardRow[] {
 }
 
 /** lockbench does not recommend a user's lock that has one of these warnings. */
-const unwanted: ReadonlySet<LockFindingName> = new Set([
+export const unwanted: ReadonlySet<LockFindingName> = new Set([
   'other-servers',
   'kept-after-failure',
   'crashes',

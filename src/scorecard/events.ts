@@ -228,7 +228,7 @@ export const events: readonly ScorecardEvent[] = [
   },
   {
     ...onBareMajority('restart-empty'),
-    brief: 'empty restart*',
+    brief: 'empty restart†',
     text: 'The key is set on a bare majority, such as 3 of 5 servers. One of them restarts without its data.',
     tables: ['designs', 'own'],
   },
@@ -243,7 +243,7 @@ export const events: readonly ScorecardEvent[] = [
   },
   {
     ...onBareMajority('clock-jump'),
-    brief: 'clock jump*',
+    brief: 'clock jump†',
     text: 'The key is set on a bare majority, such as 3 of 5 servers. The clock of one of them jumps.',
     tables: ['designs'],
   },

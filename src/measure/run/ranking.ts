@@ -21,7 +21,7 @@ interface LockRates {
  * The assumed standard deviation of a ratio between sets of workers, if a run has too few sets to measure it. The same
  * code can be optimised differently in each. This matters less for a contended lock, whose clients mostly wait.
  */
-const workerDeviation = { free: 0.08, chosen: 0.04, hot: 0.02, late: 0 };
+export const workerDeviation = { free: 0.08, chosen: 0.04, hot: 0.02, late: 0 };
 
 const inGroups = (values: readonly number[], size: number): number[][] =>
   Array.from({ length: Math.ceil(values.length / size) }, (_, at) => values.slice(at * size, (at + 1) * size));

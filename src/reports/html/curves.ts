@@ -33,6 +33,8 @@ interface Curve {
   readonly dots?: readonly Point[];
   /** Points of an additional thin line without a label, such as the median. */
   readonly thin?: readonly Point[];
+  /** Vertical bars, such as confidence intervals. */
+  readonly bars?: readonly (readonly [share: number, low: number, high: number])[];
   /** Points that get a red cross. */
   readonly failed?: readonly Point[];
   /** Points that get a warning triangle. */
@@ -133,6 +135,7 @@ export function trendChart({ title, unit, xAxis, curves }: Trend, size: ChartSiz
       colour: colourOf(areLocks ? labels.indexOf(label) : index),
       // Drops zero values, because a logarithmic axis cannot show them.
       points: values.filter(([, value]) => value > 0),
+      bars: points.flatMap(({ x, interval }) => (interval === undefined ? [] : [[shareOf(x), ...interval] as const])),
       failed: valuesAt(failed),
       warned: valuesAt(warned),
       bounded: valuesAt(bounded),
@@ -187,7 +190,6 @@ function drawCurves(
     ({ label, detail = '' }) => label.length <= sideLetters && detail.length <= sideLetters + 4,
   );
   const isWide = layout.name === 'wide' && hasShortNames;
-  const { left } = layout;
   const right = isWide ? layout.right - nameWidth : layout.right;
   const detailHeight = curves.some(({ detail = '' }) => detail !== '') ? labelHeight : 0;
   const top = 14;
@@ -196,8 +198,9 @@ function drawCurves(
     isWide ? top + curves.length * (labelHeight + detailHeight) : 0,
   );
   const { ticks, shareOf } = logAxis(
-    curves.flatMap(({ points, thin = [] }) => [...points, ...thin].map(([, value]) => value)),
+    curves.flatMap(({ points, thin = [], bars = [] }) => [...points, ...thin, ...bars].flatMap(([, ...ys]) => ys)),
   );
+  const left = Math.max(layout.left, ...ticks.map((step) => format(step).length * letterWidth + 8));
   const x = (share: number): number => left + share * (right - left);
   const y = (value: number): number => bottom - shareOf(value) * (bottom - top);
   const names = curves.map(({ label, detail = '' }) =>
@@ -255,6 +258,16 @@ function drawCurves(
               stroke="${colour}"
               d="${pathOf(thin.map(([share, value]) => [x(share), y(value)]))}"
             />`,
+      ),
+      ...curves.flatMap(({ colour, bars = [] }) =>
+        bars.map(
+          ([share, low, high]) =>
+            html`<path
+              class="thin interval"
+              stroke="${colour}"
+              d="M${x(share) - 4},${y(low)}h8m-4,0V${y(high)}m-4,0h8"
+            />`,
+        ),
       ),
       ...[...new Map(curves.flatMap(({ limit }) => (limit ? [limit] : [])))].map(
         ([share, text], at) =>

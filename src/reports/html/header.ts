@@ -24,7 +24,7 @@ function overviewMarkup(page: Page, { title, status, conclusions, risks, load, c
   return html`<h1>${prose(title)}</h1>
     <p class="verdict">${statusMarkup(page, status)}</p>
     ${listMarkup('conclusions', conclusions)} ${listMarkup('risks', risks, html`<b class="pill warning">warning</b>`)}
-    ${listMarkup('caveats', [...load, ...caveats])}`;
+    ${listMarkup('caveats', [...load, ...caveats.slice(0, 1)])}`;
 }
 
 function answerMarkup(page: Page): Markup {
@@ -43,7 +43,9 @@ export function headerOf(page: Page): Markup {
   const time = startedAt === null ? '' : `${startedAt.slice(0, 16).replace('T', ' ')} UTC`;
   const needsPartial = partial !== null && overview?.isAboutPartial !== true;
   return html`<header>
-    <p class="top">${[time, environment].filter((part) => part !== '').join(' · ')}</p>
+    <p class="top">
+      ${[time, environment].filter((part) => part !== '').join(' · ')}${page.isOfSweep ? html` · <a href="../report.html">Back to the sweep</a>` : nothing}
+    </p>
     ${overview === undefined ? answerMarkup(page) : overviewMarkup(page, overview)}
     ${needsPartial ? html`<p><b class="pill warning">incomplete</b> ${partial}</p>` : nothing}
   </header>`;

@@ -103,7 +103,7 @@ button.cell{font:inherit;color:inherit;background:none;border:0;padding:0;cursor
 button.cell,button.cell .pill{text-decoration:underline dotted;text-underline-offset:3px}
 [popover]{width:min(680px,94vw);max-height:88vh;padding:18px 22px;border:1px solid var(--line);border-radius:12px;background:var(--card);color:var(--ink);font-size:16px;text-align:left;white-space:normal}
 [popover]::backdrop{background:#0007}
-[popover] h3{margin:0}[popover] li{padding:4px 0;font-size:14px}[popover] button{font:inherit;padding:4px 14px}
+[popover] h3{margin:0}[popover] li{padding:4px 0;font-size:14px}[popover] button{float:right;margin-left:12px;font:inherit;padding:4px 14px}
 details>summary>h2{display:inline-block;margin:18px 0 0}
 summary:focus-visible,.card:focus-visible,button:focus-visible,input:focus-visible{outline:3px solid var(--blue);outline-offset:2px}
 .evidence{font-size:15px;color:var(--soft);margin:8px 0}

@@ -159,18 +159,20 @@ function tableCell(column: Column, row: number, section: readonly number[], colo
     return html`<td data-title="${title}">
       <button class="cell" popovertarget="${id}">${cellOf(cell)}</button>${detailOf(cell.detail, id)}
     </td>`;
-  if (column.isLeftAligned) return html`<td class="left" data-title="${title}">${cellOf(cell)}</td>`;
+  const value = cell.value === undefined ? nothing : html`data-value="${String(cell.value)}"`;
+  if (column.isLeftAligned) return html`<td class="left" data-title="${title}" ${value}>${cellOf(cell)}</td>`;
   if (cell.value === undefined)
     return html`<td data-title="${title}" ${column.isLabel ? settingValue(cell.text) : nothing}>${cellOf(cell)}</td>`;
   const share = cell.value / Math.max(...section.map((at) => cells[at].value ?? 0), 1e-9);
   const bar =
     hasBars === true ? html`<i class="bar" style="--share:${share.toFixed(3)};background:${colour}"></i>` : nothing;
-  return html`<td data-title="${title}" data-value="${String(cell.value)}">${cellOf(cell)}${bar}</td>`;
+  return html`<td data-title="${title}" ${value}>${cellOf(cell)}${bar}</td>`;
 }
 
-/** Renders the details of a table cell as an HTML popover, which works without JavaScript. */
+/** Renders the details of a table cell as an HTML popover, which works without JavaScript. It opens at its button. */
 function detailOf({ title, texts, story = [], command = '' }: NonNullable<Cell['detail']>, id: string): Markup {
   return html`<div popover id="${id}">
+    <button popovertarget="${id}" popovertargetaction="hide" autofocus>Close</button>
     <h3>${title}</h3>
     ${texts.map((text) => html`<p>${prose(text)}</p>`)}
     ${
@@ -181,7 +183,6 @@ function detailOf({ title, texts, story = [], command = '' }: NonNullable<Cell['
           </ul>`
     }
     ${command === '' ? nothing : html`<p><code class="command">${command}</code></p>`}
-    <button popovertarget="${id}" popovertargetaction="hide" autofocus>Close</button>
   </div>`;
 }
 

@@ -16,31 +16,42 @@ import { numberCell, type Cell, type Column, type Table } from '../shared/page.j
 import { resultOf } from './cells.js';
 import { loadText } from './load.js';
 import { cellOf, type Term } from './vocabulary.js';
+import { additionOf } from './other-setup.js';
 
 const overlapTerms: readonly Term[] = ['TWO HOLDERS', 'UNSAFE UNLESS ABORTED', 'NOT ABORTED', 'ABORTED LATE'];
 
-/** Returns whether a test has given a replica to a user's lock on one server, which is another setup. */
-const hadReplica = (row: ScorecardRow, { fault }: ScorecardCell): boolean =>
-  serversOf(row) === 1 && row.lockTest !== undefined && /^(failover|promote-)/.test(fault);
+/** The value of a cell in which a lock never recovers, so that it sorts after all downtimes. */
+const foreverMs = Number.MAX_SAFE_INTEGER;
+export const staysDown: Cell = { text: 'stays down', level: 'warning', value: foreverMs };
 
-export function deathCell(row: ScorecardRow): Cell {
-  const cell = deathCellOf(row);
-  if (serversOf(row) === 1) return { text: 'stays down', level: 'warning' };
+function downtimeCell(row: ScorecardRow, cell: ScorecardCell | undefined): Cell {
   if (cell === undefined) return cellOf({ term: 'not tested' });
   const result = resultOf(row, cell);
-  if (result.term === 'ok') return { text: 'keeps working', isGood: true };
-  return result.term === 'blocked' && cell.event ? { text: 'stays down', level: 'warning' } : cellOf(result);
+  if (result.term === 'ok') return { text: 'keeps working', isGood: true, value: 0 };
+  if (result.term === 'not released') return { ...staysDown, text: 'stays locked' };
+  if (result.term === 'blocked' && cell.event) return staysDown;
+  return { ...cellOf(result), ...(result.time !== undefined && cell.outageMs !== null && { value: cell.outageMs }) };
 }
 
-/** Names the faults of the table of designs, which all locks get, and counts the others. */
+export const deathCell = (row: ScorecardRow): Cell =>
+  serversOf(row) === 1 ? staysDown : downtimeCell(row, deathCellOf(row));
+
+const crashCellOf = ({ cells }: ScorecardRow) => cells.find(({ event }) => event === 'holder crashes');
+
+/** Leaves out the tests that only a user's lock gets, because the other rows would look better for lacking them. */
+function isCommon(row: ScorecardRow, cell: ScorecardCell): boolean {
+  return additionOf(row, cell) === null && eventOf(row, cell)?.tables.some((table) => table !== 'own') !== false;
+}
+
+/** Names the faults of the table of designs, and counts the others of `--full`. */
 function overlapCell(row: ScorecardRow): Cell {
-  const cells = row.cells.filter((cell) => overlapTerms.includes(resultOf(row, cell).term) && !hadReplica(row, cell));
+  const cells = row.cells.filter((cell) => overlapTerms.includes(resultOf(row, cell).term) && isCommon(row, cell));
   const named = events.flatMap((event) =>
     cells.some((cell) => cell === event.cellOf(row)) ? (event.brief ?? []) : [],
   );
   const others = cells.filter((cell) => eventOf(row, cell)?.brief === undefined).length;
   // A plain fault makes its special case redundant.
-  const names = [...new Set(named)].filter((name) => !name.endsWith('*') || !named.includes(name.slice(0, -1)));
+  const names = [...new Set(named)].filter((name) => !name.endsWith('†') || !named.includes(name.slice(0, -1)));
   if (row.benchmark?.outcome === 'unsafe') names.unshift('your load');
   if (others > 0) names.push(`${names.length > 0 ? `${others} more` : countOf(others, 'fault')} below`);
   if (names.length > 0) return { text: names.join(', ') };
@@ -114,17 +125,9 @@ function remarksOf(
   const remarks = benchmark ? [benchmarkText(benchmark)] : [];
   const isSimulated = rows.some(({ underLoad }) => underLoad?.time === 'virtual');
   if (load) remarks.push(`Load: ${loadText(load)}${isSimulated ? ', on the simulated clock where possible' : ''}.`);
-  const withReplica = rows.flatMap((row) => {
-    const cell = deathCellOf(row);
-    if (cell === undefined || isOpen(cell) || !hadReplica(row, cell)) return [];
-    return `${row.strategy} with a replica: ${deathCell({ ...row, setUp: null, servers: 2 }).text}.`;
-  });
   const notes = [
-    ...(shows(/[pt]\*/) ? ['* only if a bare majority of the servers had the key.'] : []),
-    ...withReplica,
-    ...(shows(/^down /) || withReplica.length > 0
-      ? ['Downtimes depend on our short timers, so expect longer ones.']
-      : []),
+    ...(shows(/†/) ? ['† only if a bare majority of the servers had the key.'] : []),
+    ...(shows(/^down /) ? ['Downtimes depend on our short timers, so expect longer ones.'] : []),
   ];
   return [...remarks, notes.join(' '), benchmark ? waiterText(rows, benchmark) : ''].filter((text) => text !== '');
 }
@@ -148,6 +151,9 @@ export function decisionTable(rows: readonly ScorecardRow[], card: Scorecard): T
         numberCell(recorded?.get(metric) ?? null, (value) => formatFigure(value, unit)),
       ),
     ),
+    ...(rows.some(crashCellOf)
+      ? [{ ...columnOf('a holder dies', (row) => downtimeCell(row, crashCellOf(row))), isLeftAligned: true }]
+      : []),
     { ...columnOf('a server dies', deathCell), isLeftAligned: true },
     { ...columnOf('two holders after', overlapCell), isLeftAligned: true, isWrapped: true },
   ];

@@ -79,6 +79,7 @@ describe('with thresholds', () => {
     expect([exitCode, ...top]).toEqual([
       4,
       'FAIL  ours misses your limit wait.p99<250ms (measured 565ms)',
+      'Its worst result, in "planned failover, with a replica": two clients held the lock at the same time.',
       'Use single-fair: it meets your limit on one server, but stops if its server dies.',
       'To survive that, use redlock, on 5 servers (keeps working).',
       expect.stringMatching(/^None of these locks protects data from a holder that stalls/),
@@ -86,14 +87,14 @@ describe('with thresholds', () => {
     expect(lines).toEqual([
       'ours | 1 | ✗ 565ms | 0 % | stays down | empty restart, clock jump',
       'failover | 3 | ✓ 155ms | 0 % | down 3.9s | failover, empty restart, clock jump',
-      'redlock | 5 | ✓ 139ms | 0 % | keeps working | empty restart*, clock jump*',
+      'redlock | 5 | ✓ 139ms | 0 % | keeps working | empty restart†, clock jump†',
       'single-fair | 1 | ✓ 93.0ms | 0 % | stays down | empty restart, clock jump',
       'single | 1 | ✓ 124ms | 0 % | stays down | empty restart, clock jump',
       'recorded |  | 568ms | 0 % |  | ',
     ]);
     expect(remarks).toEqual([
       'Load: traffic.csv, 110 requests/s. Limits: wait.p99<250ms.',
-      expect.stringMatching(/^\* only if a bare majority.* ours with a replica: down 5\.0s\. Downtimes depend/),
+      expect.stringMatching(/^† only if a bare majority.* Downtimes depend/),
       expect.stringMatching(
         /^ours: its own retries and wait limit\. redlock, .* after 5s\. failover: retries about every 20ms/,
       ),
@@ -105,9 +106,9 @@ describe('with thresholds', () => {
   const lessSafe = { cells: [cell('cut', 'BROKEN')] };
 
   it.each<[number, RegExp, ...ScorecardRow[]]>([
-    [0, /^PASS {2}ours meets your limit You can keep ours/, ours(waits(200)), ...designs],
+    [0, /^PASS {2}ours meets your limit Its worst result.* You can keep ours/, ours(waits(200)), ...designs],
     [5, /^FAIL {2}ours: less safe than single.* Use single-fair/, ours({ ...waits(200), ...lessSafe }), ...designs],
-    [6, /^INCONCLUSIVE {2}ours has no valid result .*the machine paused Use single-fair/, ours(invalid), ...designs],
+    [6, /^INCONCLUSIVE {2}ours has no valid result .*the machine paused .* Use single-fair/, ours(invalid), ...designs],
     [5, /^FAIL {2}ours was unsafe under your load/, ours({ benchmark: { outcome: 'unsafe' } }), ...designs],
     [4, /^FAIL {2}ours misses .* No suitable lock meets your limit/, ours(waits(300)), single(waits(300))],
     [0, /^PASS {2}Use redlock: it meets your limit on 5 servers\. None/, single(waits(300)), redlock(waits(9))],

@@ -46,7 +46,7 @@ function shipText(row: ScorecardRow, limits: string | null): string {
   if (lockTest !== undefined)
     return `You can keep ${strategy}: it is no less safe than the simplest Redis lock${fate}.`;
   if (limits !== null) return `Use ${strategy}: it meets ${limits} on ${serversText(row)}${fate}.`;
-  return `Against duplicate jobs, use ${strategy}: it is the simplest of these locks that is fast enough${fate}.`;
+  return `Against duplicate jobs, use ${strategy}: it is the simplest suitable one of these locks${fate}.`;
 }
 
 function survivalText(survivor: ScorecardRow | undefined, limits: string | null): string {

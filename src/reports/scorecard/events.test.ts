@@ -57,7 +57,8 @@ it("has a row for each test of a user's lock, even if the generated lock skipped
   const restart = event('server restarts', 'held', { outageMs: 0 });
   const own = row('own', [restart, cell('clock-jump', 'BROKEN'), cell('kill', 'no lock')], { lockTest: cleanSearch });
   expect(linesOf(eventTables([own, row('known', [restart])], 'own', 1)[1]).slice(1)).toEqual([
-    'A primary restarts with data | ok [good] | ok [good]',
+    'A primary restarts with data | n/a | ok [good]',
+    '  + with persistence | ok [good] | n/a',
     "A primary's clock jumps | TWO HOLDERS [violation] | not tested [warning]",
     'A primary is down for 3s | blocked [warning] | not tested [warning]',
   ]);

@@ -7,7 +7,10 @@ import type { ScorecardRow } from '../../scorecard/row.js';
 import { numberCell, type Cell, type Column, type Table } from '../shared/page.js';
 import { capitalised } from '../shared/text.js';
 import { cellFor, resultIn } from './cells.js';
-import { legendOf } from './vocabulary.js';
+import { cellOf as termCell, legendOf } from './vocabulary.js';
+import { staysDown } from './decision-table.js';
+import { additionOf } from './other-setup.js';
+import { omit } from '../../base/omit.js';
 
 type Kind = ScorecardEvent['tables'][number];
 
@@ -71,11 +74,27 @@ function labelOf(event: ScorecardEvent, rows: readonly ScorecardRow[]): string {
   return event.isCondition ? `  + ${event.title}` : capitalised(event.title);
 }
 
+/** Returns the line of an event, and one more for the locks that were tested on another setup than their column's. */
+function linesOf(event: ScorecardEvent, rows: readonly ScorecardRow[], kind: Kind, trials: number): readonly Line[] {
+  const label = labelOf(event, rows);
+  const resultOf = (row: ScorecardRow): Cell => cellFor(row, event, trials, kind === 'own');
+  const addedTo = (row: ScorecardRow) => additionOf(row, event.cellOf(row));
+  const addition = rows.map(addedTo).find((one) => one !== null);
+  if (addition === undefined) return [{ label, cellOf: resultOf }];
+  const notApplicable = termCell({ term: 'n/a' });
+  const added = (row: ScorecardRow): Cell => (addedTo(row) === null ? notApplicable : resultOf(row));
+  const isDeath = event.name === 'server dies';
+  if (!isDeath && rows.every((row) => addedTo(row) !== null || event.cellOf(row) === undefined))
+    return [{ label: `${label}, with ${addition}`, cellOf: added }];
+  const withoutAddition = isDeath ? omit(staysDown, 'value') : notApplicable;
+  return [
+    { label, cellOf: (row) => (addedTo(row) === null ? resultOf(row) : withoutAddition) },
+    { label: `  + with ${addition}`, cellOf: added },
+  ];
+}
+
 function tableOf(rows: readonly ScorecardRow[], kind: Kind, trials: number): Table {
-  const eventLines = eventsOf(rows, kind).map((event): Line => ({
-    label: labelOf(event, rows),
-    cellOf: (row) => cellFor(row, event, trials, kind === 'own'),
-  }));
+  const eventLines = eventsOf(rows, kind).flatMap((event) => linesOf(event, rows, kind, trials));
   const lines = [...headLines(rows, kind), ...eventLines];
   return {
     kind: 'table',
@@ -120,12 +139,6 @@ function remarksOf(rows: readonly ScorecardRow[], kind: Kind, shown: readonly Sc
       `Contention alone can leave a Redlock key on only ${bareMajorityOf(rows) ?? 'a bare majority of its'} servers.`,
     );
   if (kind === 'designs' && rows.some(({ setUp }) => setUp?.replicas)) remarks.push('Replicas are asynchronous.');
-  if (
-    kind !== 'further' &&
-    !rows.at(0)?.isSharded &&
-    rows.some(({ lockTest, topology }) => lockTest && topology === 'single')
-  )
-    remarks.push('For your lock, the failover tests add a replica, and the restart with data adds persistence.');
   if (kind === 'own' && rows.length > 1)
     remarks.push(`"${rows[1].strategy}" is the lock that lockbench init generates, for comparison.`);
   return remarks;
@@ -134,7 +147,8 @@ function remarksOf(rows: readonly ScorecardRow[], kind: Kind, shown: readonly Sc
 /** Divides the table of a user's lock in two, so that each half fits on a screen. */
 function splitAtServerFaults(table: Table, shown: readonly ScorecardEvent[]): readonly Table[] {
   const count = shown.filter((event) => events.indexOf(event) >= firstServerFault).length;
-  const at = table.rows.length - count;
+  // The first row has the speed, and each fault of a job or a client has one row.
+  const at = 1 + shown.length - count;
   const slice = (from: number, to?: number): Table => ({
     ...table,
     rows: table.rows.slice(from, to),

@@ -69,7 +69,7 @@ function blocksOf(card: Scorecard, { shown, own, areDesignsDetail, isMeasured }:
   const { rows, known, trials, load, tuning, full } = card;
   const comparison = [
     ...eventTables(shown, 'designs', trials),
-    ...(isMeasured ? [recommendationOf(rows)] : []),
+    ...(isMeasured && !card.partial ? [recommendationOf(rows)] : []),
     ...(load === undefined ? [] : loadBlocks(load, shown, tuning)),
     ...mitigationBlocks(shown),
   ];

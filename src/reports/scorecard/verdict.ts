@@ -3,22 +3,23 @@
  * of built-in locks always exits with 0, and starts with the decision instead, because PASS would read as "these locks are safe".
  */
 import { withFullStop } from '../../base/command-line.js';
-import { countOf, inWords } from '../../base/words.js';
+import { countOf, firstFew, inWords } from '../../base/words.js';
 import { exitCodes } from '../../contract/index.js';
 import { isOpen } from '../../scorecard/cell.js';
-import { cellsWorseThanSingle, choose } from '../../scorecard/choice.js';
+import { cellsWorseThanSingle, choose, unwanted } from '../../scorecard/choice.js';
 import { titleOf } from '../../scorecard/events.js';
 import { isUntested, bugsOf, type ScorecardRow } from '../../scorecard/row.js';
 import type { Scorecard } from '../../scorecard/scorecard.js';
-import { graveNotes, untestedText, warningsOf } from '../shared/lock-findings.js';
+import { findingSentence, graveNotes, untestedText, warningsOf } from '../shared/lock-findings.js';
 import type { Page } from '../shared/page.js';
 import { statusOf, type StatusParts } from '../shared/status.js';
-import { resultOf, unsafeCount } from './cells.js';
+import { missedPrediction, resultOf, unsafeCount } from './cells.js';
 import { decisionTexts, limitsOf, ownLoadText } from './decision.js';
 import { carryText, impossibleTexts } from './load.js';
 import { hasBug, problemsOf } from './own-lock.js';
-import { isUnavailable } from './vocabulary.js';
+import { definitionOf, isUnavailable, isUnsafe, terms } from './vocabulary.js';
 import { statusVerdict } from '../shared/verdict.js';
+import { additionOf } from './other-setup.js';
 
 type Opening = Pick<Page, 'verdict' | 'answer'>;
 
@@ -53,6 +54,29 @@ function faultRemarks(row: ScorecardRow): readonly string[] {
   return [`Unsafe under ${countOf(unsafe, 'fault')}${unavailable === 0 ? '' : `, unavailable under ${unavailable}`}`];
 }
 
+/** Says in words what the worst test of a user's lock has shown. Empty if the lock was safe and available in all. */
+function worstText(own: ScorecardRow): readonly string[] {
+  const results = own.cells.map((cell) => ({ cell, result: resultOf(own, cell) }));
+  const bad = results.filter(({ result }) => isUnsafe(result) || isUnavailable(result));
+  const worst = bad.toSorted((a, b) => terms.indexOf(a.result.term) - terms.indexOf(b.result.term)).at(0);
+  if (worst === undefined) return [];
+  const addition = additionOf(own, worst.cell);
+  const meaning = definitionOf(worst.result.term).meaning.replace(/^\w+: /, '');
+  return [`Its worst result, in "${titleOf(own, worst.cell)}${addition ? `, with ${addition}` : ''}": ${meaning}.`];
+}
+
+const loadDoubts = ({ benchmark }: ScorecardRow): readonly string[] =>
+  (benchmark?.figures?.warnings ?? []).slice(0, 1).map((text) => withFullStop(`Warning under your load: ${text}`));
+
+/** A result that contradicts the prediction for its design may be a gap in the test, so nobody should rely on it. */
+function surpriseTexts(rows: readonly ScorecardRow[]): readonly string[] {
+  const surprises = rows.flatMap((row) =>
+    row.cells.filter(missedPrediction).map((cell) => `${row.strategy} in "${titleOf(row, cell)}"`),
+  );
+  if (surprises.length === 0) return [];
+  return [`Not as predicted, so see "Unexpected results": ${inWords(firstFew(surprises))}.`];
+}
+
 function untestedReasons({ lockTest }: ScorecardRow): readonly string[] {
   if (lockTest?.usedServers?.length === 0) return ['Reason: the lock never connected to the test servers.'];
   return lockTest?.untested.length ? [`The simulation was ${untestedText(lockTest.untested)}.`] : [];
@@ -70,8 +94,13 @@ function ownOpening(own: ScorecardRow, card: Scorecard, exitCode: number): Openi
   const underLoad = isUntested(own) ? null : ownLoadText(own, card);
   if (underLoad !== null) {
     const hasWarning = choose(card.rows).kept === undefined;
-    const remarks = hasWarning && exitCode === exitCodes.ok ? ['Its warnings below speak against it'] : [];
-    return opening({ exitCode, subject: underLoad, hasWarning, remarks }, [], true);
+    const against = own.lockTest?.findings.filter(({ name }) => unwanted.has(name)).map(findingSentence) ?? [];
+    const remarks = exitCode === exitCodes.ok ? against.slice(0, 1).map((text) => `But ${text}`) : [];
+    return opening(
+      { exitCode, subject: underLoad, hasWarning, remarks },
+      [...worstText(own), ...loadDoubts(own)],
+      true,
+    );
   }
   if (exitCode !== exitCodes.ok || isUntested(own))
     return opening({ ...parts, isConclusive: false, result: 'testing is incomplete' }, untestedReasons(own));
@@ -90,11 +119,11 @@ function ownOpening(own: ScorecardRow, card: Scorecard, exitCode: number): Openi
   if (worse.length > 0) {
     const result = `worse than the built-in lock under ${countOf(worse.length, 'fault')}, no bugs found`;
     const comparison = [`Worse than the built-in lock: ${worse.join('; ')}.`];
-    return opening({ ...tested, hasWarning: true, result }, comparison, true);
+    return opening({ ...tested, hasWarning: true, result }, [...comparison, ...worstText(own)], true);
   }
   return opening(
     { ...tested, result: 'no bugs found' },
-    ['PASS does not mean that the lock is safe.'],
+    [...worstText(own), 'PASS does not mean that the lock is safe.'],
     remarks.length > 0,
   );
 }
@@ -115,8 +144,7 @@ function loadOpening({ rows, load }: Scorecard & Required<Pick<Scorecard, 'load'
   return opening(parts, exitCode === exitCodes.threshold ? ['Use more keys or clients, or shorter jobs.'] : []);
 }
 
-/** @param shown The locks that the tables show. */
-export function openingOf(card: Scorecard, exitCode: number, shown: readonly ScorecardRow[]): Opening {
+function decidedOpening(card: Scorecard, exitCode: number, shown: readonly ScorecardRow[]): Opening {
   const { rows, load, partial } = card;
   if (partial) {
     const parts = {
@@ -147,4 +175,10 @@ export function openingOf(card: Scorecard, exitCode: number, shown: readonly Sco
     return { verdict: { kind: 'plain', outcome: 'undecided' }, answer: ['Every lock is unsafe even without a fault.'] };
   const isClean = shown.every((row) => unsafeCount(row) === 0 && !row.cells.every(isOpen));
   return { verdict: { kind: 'plain', outcome: isClean ? 'passed' : 'undecided' }, answer: decision };
+}
+
+/** @param shown The locks that the tables show. */
+export function openingOf(card: Scorecard, exitCode: number, shown: readonly ScorecardRow[]): Opening {
+  const { verdict, answer } = decidedOpening(card, exitCode, shown);
+  return { verdict, answer: [...answer, ...surpriseTexts(shown)] };
 }

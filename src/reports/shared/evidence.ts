@@ -87,7 +87,7 @@ function overlapText({ atMs, entering, inside, leaseLeftMs, moreEntered, wrongRe
   const more =
     moreEntered === 0
       ? ''
-      : `. Before this lease expired, ${moreEntered} more ${plural(moreEntered, 'client')} acquired the same lock`;
+      : `. Before this lease expired, ${moreEntered} more ${plural(moreEntered, 'request')} acquired the same lock`;
   const cause =
     wrongReleaser === null
       ? ''

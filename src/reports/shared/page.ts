@@ -23,6 +23,8 @@ export interface PageWarning {
 }
 
 export interface Page {
+  /** True for the report of one run of a sweep, whose own report is in the folder above. Default: false */
+  readonly isOfSweep?: boolean;
   readonly title: string;
   readonly verdict: PageVerdict;
   /** The warnings of the result's assessment. Default: one for each diagnostic that is a warning */
@@ -150,7 +152,13 @@ export interface TrendCurve {
   /** The option values that distinguish this curve, such as "full-jitter:5ms-100ms". Empty if there are none. */
   readonly detail: string;
   /** The data points. `x` is an index into the labels of the x-axis, or a value on a logarithmic x-axis. */
-  readonly points: readonly { readonly x: number; readonly value: number; readonly median?: number }[];
+  readonly points: readonly {
+    readonly x: number;
+    readonly value: number;
+    readonly median?: number;
+    /** The 95 % confidence interval of `value`. */
+    readonly interval?: readonly [low: number, high: number];
+  }[];
   /** The `x` of each point whose run had a violation or missed a threshold. */
   readonly failed?: readonly number[];
   /** The `x` of each point whose run ended in WARN. */

@@ -16,6 +16,7 @@ import { capitalised } from '../shared/text.js';
 import { measuredLocks, resultsOf, type Measured } from './measured.js';
 import type { SubjectReport } from '../benchmark/common-page.js';
 import { hasGoal, assessValue } from './results.js';
+import { tiedWith } from './intervals.js';
 
 /** A sentence counts its further values after this many. */
 const mostValues = 12;
@@ -81,14 +82,23 @@ function bestTexts(measured: readonly Measured[]): readonly string[] {
       drawbacksOf,
     );
   const tails = rankedTails(runs);
-  const lowest = tails.slice(0, 1).map(({ run, p99Us }) => `${formatUs(p99Us)} with ${winner(run)}`);
+  const tailRuns = tails.map(({ run }) => run);
+  const tiedTails = tails.length === 0 ? [] : (tiedWith(tailRuns[0], tailRuns, 'p99') ?? []);
+  const withTies = (tied: readonly RunResult[]): string =>
+    tied.length === 0 ? '' : `, but this run cannot tell that from ${valuesOf(tied)}`;
+  const lowest = tails
+    .slice(0, 1)
+    .map(({ run, p99Us }) => `${formatUs(p99Us)} with ${winner(run)}${withTies(tiedTails)}`);
   const clauses = [...lowest, ...unrankedTexts(runs, valuesOf)].join('; ');
   // At one given rate, all values that keep up have the same throughput.
   const hasOneRate = runs.every(({ load }) => load.targetHz !== null && load.targetHz === runs[0].load.targetHz);
   const [fastest] = runs.toSorted((a, b) => (throughputOf(b) ?? 0) - (throughputOf(a) ?? 0));
   const highest = `${formatRate(throughputOf(fastest))} with ${winner(fastest)}`;
-  const throughput = hasOneRate ? [] : [`Highest throughput in this run: ${highest}.`];
-  if (tails.length > 0) return [`Lowest p99 in this run: ${clauses}.`, ...throughput];
+  const tied = tiedWith(fastest, runs, 'throughput') ?? [];
+  const rateLead = tied.length === 0 ? 'Highest throughput in this run' : 'No throughput is clearly the highest';
+  const throughput = hasOneRate ? [] : [`${rateLead}: ${highest}${withTies(tied)}.`];
+  const tailLead = tiedTails.length === 0 ? 'Lowest p99 in this run' : 'No p99 is clearly the lowest';
+  if (tails.length > 0) return [`${tailLead}: ${clauses}.`, ...throughput];
   const lacksSamples = runs.every(({ waitUs }) => waitUs.p99 === null);
   return [
     ...throughput,

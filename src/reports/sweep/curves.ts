@@ -1,14 +1,15 @@
 /** Builds the charts for a series of benchmarks. Each chart has one of the varied options on the x-axis. */
 import { assessAlone } from '../../measure/metrics/status.js';
-import type { RunResult } from '../../contract/index.js';
+import type { RunResult, Settings } from '../../contract/index.js';
 import { hasUnderstatedWaits, lacksOpenRequests } from '../../measure/metrics/open-requests.js';
 import { settingsText } from '../../measure/sweeps/runs.js';
 import { type Sweep } from '../../measure/sweeps/sweep.js';
 import { hasPassed, keptFixedRate, throughputOf } from '../benchmark/run-facts.js';
 import type { Trend, TrendCurve } from '../shared/page.js';
 import { bendFactor, bendOf, highPercentile, loadHz, runsWith } from './load.js';
-import { isValid, measuredLocks, resultsOf, without } from './measured.js';
+import { isValid, measuredLocks, resultsOf, settingText, without } from './measured.js';
 import { optionHeading } from '../../rules/env-values.js';
+import { intervalOf } from './intervals.js';
 
 /** Maximum number of curves in one chart. With more, some of them would have the same colour. */
 const curveLimit = 7;
@@ -20,7 +21,7 @@ export interface SweepCurve {
   readonly strategy: string;
   /** The options that are fixed for this curve, such as "--ttl 2s". Empty if only one option varies. */
   readonly text: string;
-  readonly others: readonly string[];
+  readonly others: Settings;
   /** One result for each value of the option. Null if it was not measured. */
   readonly found: readonly (RunResult | null)[];
 }
@@ -31,7 +32,7 @@ function curvesOf(sweep: Sweep, option: string): readonly SweepCurve[] {
     [...Map.groupBy(measured, ({ settings }) => settingsText(without(settings, option)))].map(([text, of]) => ({
       strategy,
       text,
-      others: Object.values(without(of[0].settings, option)),
+      others: without(of[0].settings, option),
       found: values.map((value) => of.find(({ settings }) => settings[option] === value)?.run ?? null),
     })),
   );
@@ -69,7 +70,8 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
               points: validOnly(found).flatMap((run, x) => {
                 const [value, median] = [run?.waitUs[percentile] ?? null, run?.waitUs.p50 ?? null];
                 if (run === null || value === null || median === null || hasUnderstatedWaits(run)) return [];
-                return curves.length > medianLimit ? { x, value } : { x, value, median };
+                const point = { x, value, ...intervalOf(run, value, ({ waitUs }) => waitUs[percentile]) };
+                return curves.length > medianLimit ? point : { ...point, median };
               }),
             })),
           },
@@ -84,7 +86,8 @@ export function trendsOf(sweep: Sweep): readonly Trend[] {
               ...marksOf(found),
               points: validOnly(found).flatMap((run, x) => {
                 const value = run === null ? null : throughputOf(run);
-                return value === null ? [] : { x, value };
+                if (run === null || value === null) return [];
+                return { x, value, ...intervalOf(run, value, ({ throughputHz }) => throughputHz) };
               }),
             })),
           },
@@ -108,6 +111,10 @@ function validOnly(found: SweepCurve['found']): SweepCurve['found'] {
   return found.map((run) => (run !== null && isValid(run) ? run : null));
 }
 
+const intervalHint = ' A vertical bar is the 95 % confidence interval of its point.';
+const hasIntervals = ({ curves }: Pick<Trend, 'curves'>): boolean =>
+  curves.some(({ points }) => points.some(({ interval }) => interval !== undefined));
+
 type LabelledCurve = SweepCurve & Pick<TrendCurve, 'label' | 'detail'>;
 
 function chartsOf(
@@ -123,11 +130,11 @@ function chartsOf(
       of.map((curve) => ({
         ...curve,
         label: curve.strategy,
-        detail: isSplit ? '' : curve.others.join(', '),
+        detail: isSplit || curve.text === '' ? '' : settingText(curve.others),
       })),
     )
       .filter((chart) => chart.curves.some(({ points }) => points.length > 0))
-      .map((chart) => ({ ...chart, others })),
+      .map((chart) => ({ ...chart, hint: chart.hint + (hasIntervals(chart) ? intervalHint : ''), others })),
   );
 }
 
@@ -144,7 +151,12 @@ function loadTrend(
     return {
       label,
       detail,
-      points: runs.map((run) => ({ x: loadHz(run)!, value: run.waitUs[percentile]!, median: run.waitUs.p50! })),
+      points: runs.map((run) => ({
+        x: loadHz(run)!,
+        value: run.waitUs[percentile]!,
+        median: run.waitUs.p50!,
+        ...intervalOf(run, Number(run.waitUs[percentile]), ({ waitUs }) => waitUs[percentile]),
+      })),
       failed: runs.filter(hasMissed).flatMap((run) => loadHz(run) ?? []),
       warned: runs.filter(hasWarned).flatMap((run) => loadHz(run) ?? []),
       bounded: runs.filter((run) => lacksOpenRequests(`wait.${percentile}`, run)).flatMap((run) => loadHz(run) ?? []),

@@ -31,6 +31,9 @@ const noiseRemark = 'Each value was measured in a separate run, so small differe
 
 const factOf = (settings: Settings, text: string): Fact => ({ labels: [settingsText(settings)], text });
 
+const openText = (finished: number, all: number): string =>
+  finished < all ? `${finished} of ${all} runs are finished` : 'All runs are finished, but not the search for bugs';
+
 export function sweepPage(sweep: Sweep, appReport?: SubjectReport): Page {
   const { options, runs, seed, exitCode, partial, folder, startedAt } = sweep;
   const results = resultsOf(sweep);
@@ -84,9 +87,7 @@ export function sweepPage(sweep: Sweep, appReport?: SubjectReport): Page {
     environment: pages[0]?.environment ?? '',
     servers: [...new Set(pages.flatMap((page) => page.servers ?? []))],
     startedAt,
-    partial: partial
-      ? `${finished} of ${runs.length} runs are finished. To continue, run the same command again.`
-      : null,
+    partial: partial ? `${openText(finished, runs.length)}. To continue, run the same command again.` : null,
     folder,
     document: sweep,
     suites: [...pages.flatMap(({ suites }) => suites), ...missingRunSuites(sweep)],

@@ -41,15 +41,20 @@ function summaryOfSweep(sweep: Sweep, all: Result, report: SubjectReport): Summa
 /** Makes the varied values the first column, and marks invalid runs. A single lock is named in the heading instead. */
 function withValueLabels(table: Table, sweep: Sweep, runs: readonly RunResult[]): Table {
   const origins = resultsOf(sweep).flatMap(({ settings, result }) =>
-    result.runs.map(({ strategy }) => ({ strategy, values: sweep.options.map(({ name }) => settings[name]) })),
+    result.runs.map(({ strategy }) => ({
+      strategy,
+      values: sweep.options.map(({ name }) => settings[name]),
+      link: result.folder,
+    })),
   );
   const isOneLock = origins.every(({ strategy }) => strategy === origins[0].strategy);
   const rows = table.rows.map((row) => {
     const at = runs.findIndex((run) => run.strategy === row.label);
-    const { strategy, values } = origins[at];
+    const { strategy, values, link } = origins[at];
     const label = (isOneLock ? values : [...values, strategy]).join(', ');
     return {
       ...row,
+      link,
       label: isValid(runs[at]) || table.isFinding === true ? label : `${label} (inconclusive)`,
       ...(isOneLock && row.heading !== undefined && { heading: `${strategy}, ${row.heading}` }),
     };
