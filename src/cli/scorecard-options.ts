@@ -33,13 +33,14 @@ const benchmarkOptions = [
   'key-choice',
   'clients',
   'latency',
+  'zones',
 ];
 
-/** Returns the options of the benchmark that recorded traffic or a threshold needs. Null without both. */
+/** Returns the options of the benchmark that recorded traffic, a threshold or zones need. Null without them. */
 export function benchmarkOptionsOf(given: RawOptions, hasFile: boolean): RawOptions | null {
-  const { threshold, rate } = given;
-  if (!hasFile && threshold === undefined) return null;
-  if (!hasFile && rate === undefined)
+  const { threshold, rate, zones } = given;
+  if (!hasFile && threshold === undefined && zones === undefined) return null;
+  if (!hasFile && rate === undefined && threshold !== undefined)
     throw new LockbenchError(
       'BAD_ARGUMENT',
       'in a scorecard, --threshold applies to a load. Add --load FILE or --rate',

@@ -101,6 +101,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         load,
         faults: catalogue.faults,
         benchmark,
+        ...(given['zones'] !== undefined && { zones: [given['zones']].flat().map(String) }),
         resolve,
         writeCode: (design, settings) => writeCode(store.where, design, settings, seed),
         out: store.where,

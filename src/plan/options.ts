@@ -561,7 +561,12 @@ const table = {
       ...text,
       help: 'round-trip time from the clients to each zone, such as 2ms,35ms,80ms. Spreads the servers over the zones, and also delays the connections between them',
       severalValues: 'repeated',
-      commands: ['run'],
+      commands: ['run', 'scorecard'],
+      byCommand: {
+        scorecard: {
+          help: 'round-trip time from the clients to each zone, such as 2ms,35ms,80ms. The first table then has the latency of each lock across these zones. The fault tests do not change',
+        },
+      },
     },
   }),
   ...group('Run and output', {

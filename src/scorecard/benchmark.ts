@@ -18,7 +18,17 @@ import { setUpOf } from './set-up.js';
 /** The load of the benchmark. */
 export type BenchmarkLoad = Pick<
   Plan,
-  'replay' | 'load' | 'rateHz' | 'durationMs' | 'holdMs' | 'holdSpread' | 'keys' | 'latencyMs' | 'waitMs' | 'thresholds'
+  | 'replay'
+  | 'load'
+  | 'rateHz'
+  | 'durationMs'
+  | 'holdMs'
+  | 'holdSpread'
+  | 'keys'
+  | 'latencyMs'
+  | 'waitMs'
+  | 'thresholds'
+  | 'zonesMs'
 >;
 
 export interface BenchmarkResult {
@@ -31,6 +41,8 @@ export interface BenchmarkResult {
     readonly p99Us: number | null;
     /** True if unfinished requests could raise the p99. */
     readonly isLowerBound: boolean;
+    /** Only with zones: the median time of an uncontended acquire across them. */
+    readonly freeLockUs?: number | null;
     readonly failedShare: number | null;
     readonly thresholds: readonly ThresholdResult[];
     /** The reasons to doubt the figures. */
@@ -42,7 +54,7 @@ export interface BenchmarkResult {
   readonly code?: string;
 }
 
-type Options = Omit<LoadOptions, 'load'>;
+type Options = Omit<LoadOptions, 'load'> & { readonly zones?: readonly string[] };
 
 interface Shipped extends Pick<BenchmarkResult, 'code'> {
   readonly lock: StrategyPlan;
@@ -50,14 +62,16 @@ interface Shipped extends Pick<BenchmarkResult, 'code'> {
 }
 
 export function loadOfBenchmark(plan: Plan): BenchmarkLoad {
-  const { replay, load, rateHz, durationMs, holdMs, holdSpread, keys, latencyMs, waitMs, thresholds } = plan;
-  const optional = { ...(replay && { replay }), ...(holdSpread && { holdSpread }) };
+  const { replay, load, rateHz, durationMs, holdMs, holdSpread, keys, latencyMs, waitMs, thresholds, zonesMs } = plan;
+  const optional = { ...(replay && { replay }), ...(holdSpread && { holdSpread }), ...(zonesMs && { zonesMs }) };
   return { load, rateHz, durationMs, holdMs, keys, latencyMs, waitMs, thresholds, ...optional };
 }
 
 /** Returns the generated lock with the servers of a row, if it has one and sets no other option. Otherwise the lock itself. */
 export async function shippedAs(strategy: string, waitMs: number, options: Options): Promise<Shipped> {
-  const setUp = setUpOf(options.resolve({ strategy }).strategies[0]);
+  // The timeouts of a lock grow with the distances between its zones.
+  const { zones } = options;
+  const setUp = { ...setUpOf(options.resolve({ strategy }).strategies[0]), ...(zones && { zones }) };
   const { strategies, persistence } = options.resolve({ ...setUp, strategy });
   const [own] = strategies;
   if (own.env !== undefined) return { persistence, lock: own };
@@ -91,6 +105,7 @@ export function resultOfRun(
     figures: {
       p99Us: run.waitUs.p99,
       isLowerBound: isMetricLowerBound('wait.p99', run),
+      ...(run.zones && { freeLockUs: run.freeLockUs }),
       failedShare: failedShare(run),
       thresholds: run.thresholds,
       warnings: measurementWarnings(run).map((warning) => sentenceOf([warning])),

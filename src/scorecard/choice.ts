@@ -49,10 +49,10 @@ export function needsSynchronousReplicas(row: ScorecardRow): boolean {
 const clearFactor = 10;
 const clearUs = 5_000;
 
-/** Returns the locks that are not clearly slower than the fastest one, under recorded traffic if there is any. */
+/** Returns the locks that are not clearly slower than the fastest one, across zones or under recorded traffic if there are any. */
 function fastestOf(rows: readonly ScorecardRow[]): readonly ScorecardRow[] {
   const waitUsOf = ({ benchmark, freeLockUs }: ScorecardRow): number =>
-    benchmark === undefined ? freeLockUs! : (benchmark.figures?.p99Us ?? Infinity);
+    benchmark === undefined ? freeLockUs! : (benchmark.figures?.freeLockUs ?? benchmark.figures?.p99Us ?? Infinity);
   const fastestUs = Math.min(...rows.map(waitUsOf));
   return rows.filter((row) => waitUsOf(row) <= Math.max(fastestUs * clearFactor, fastestUs + clearUs));
 }

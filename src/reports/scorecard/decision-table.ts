@@ -1,5 +1,5 @@
 /** The first table of every scorecard. A row describes one design on one set of servers. */
-import { formatCount, formatFigure, formatSettingMs, noFigure } from '../../base/units.js';
+import { formatCount, formatFigure, formatSettingMs, formatUs, noFigure } from '../../base/units.js';
 import { countOf, inWords } from '../../base/words.js';
 import type { MetricUnit, ThresholdResult } from '../../contract/index.js';
 import { holdOption } from '../../rules/hold.js';
@@ -88,7 +88,9 @@ function metricCell(metric: string, unit: MetricUnit, row: ScorecardRow): Cell {
 }
 
 function benchmarkText(benchmark: BenchmarkLoad): string {
-  const { replay, rateHz, load, durationMs, keys, latencyMs, thresholds } = benchmark;
+  const { replay, rateHz, load, durationMs, keys, latencyMs, thresholds, zonesMs } = benchmark;
+  const zones = zonesMs && `across zones with round trips of ${inWords(zonesMs.map(formatSettingMs))}`;
+  if (rateHz === null) return `Measured ${zones}.`;
   const rate = `${formatCount(rateHz)} requests/s`;
   const described = [
     load === 'rate' ? rate : `${rate} (${load})`,
@@ -97,6 +99,7 @@ function benchmarkText(benchmark: BenchmarkLoad): string {
   ];
   const parts = replay ? [replayName(replay), rate] : [...described, `for ${formatSettingMs(durationMs)}`];
   if (latencyMs.length > 0) parts.push(`round trip ${latencyMs.map(formatSettingMs).join()}`);
+  if (zones) parts.push(zones);
   const limits = thresholds.length === 0 ? '' : ` Limits: ${thresholds.map(({ text }) => text).join(', ')}.`;
   return `Load: ${parts.join(', ')}.${limits}`;
 }
@@ -126,6 +129,7 @@ function remarksOf(
   const isSimulated = rows.some(({ underLoad }) => underLoad?.time === 'virtual');
   if (load) remarks.push(`Load: ${loadText(load)}${isSimulated ? ', on the simulated clock where possible' : ''}.`);
   const notes = [
+    ...(benchmark?.zonesMs ? ['acquire p50: without contention. The fault tests ran without zones.'] : []),
     ...(shows(/†/) ? ['† only if a bare majority of the servers had the key.'] : []),
     ...(shows(/^down /) ? ['Downtimes depend on our short timers, so expect longer ones.'] : []),
   ];
@@ -141,9 +145,14 @@ export function decisionTable(rows: readonly ScorecardRow[], card: Scorecard): T
   });
   const limited = benchmark?.thresholds.map(({ metric, unit }) => [metric, unit] as const) ?? [];
   const metrics =
-    (benchmark ?? load) ? new Map<string, MetricUnit>([['wait.p99', 'us'], ['failed', 'ratio'], ...limited]) : [];
+    (benchmark?.rateHz ?? benchmark?.replay ?? load)
+      ? new Map<string, MetricUnit>([['wait.p99', 'us'], ['failed', 'ratio'], ...limited])
+      : [];
   const columns: Column[] = [
     columnOf('servers', (row) => numberCell(serversOf(row), formatCount)),
+    ...(benchmark?.zonesMs
+      ? [columnOf('acquire p50', (row) => numberCell(row.benchmark?.figures?.freeLockUs ?? null, formatUs))]
+      : []),
     ...[...metrics].map(([metric, unit]) =>
       columnOf(
         metric.replace('.', ' '),
@@ -152,9 +161,9 @@ export function decisionTable(rows: readonly ScorecardRow[], card: Scorecard): T
       ),
     ),
     ...(rows.some(crashCellOf)
-      ? [{ ...columnOf('a holder dies', (row) => downtimeCell(row, crashCellOf(row))), isLeftAligned: true }]
+      ? [{ ...columnOf('holder dies', (row) => downtimeCell(row, crashCellOf(row))), isLeftAligned: true }]
       : []),
-    { ...columnOf('a server dies', deathCell), isLeftAligned: true },
+    { ...columnOf('server dies', deathCell), isLeftAligned: true },
     { ...columnOf('two holders after', overlapCell), isLeftAligned: true, isWrapped: true },
   ];
   const labels = [...rows.map(({ strategy }) => strategy), ...(recorded ? ['recorded'] : [])];

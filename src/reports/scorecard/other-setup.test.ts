@@ -2,7 +2,11 @@ import { expect, it } from 'vitest';
 import type { ScorecardRow } from '../../scorecard/row.js';
 import type { Table } from '../shared/page.js';
 import { cell, cleanSearch, event, pageOf, row } from './cards.testing.js';
+import { openCatalogue } from '../../plan/catalogue.js';
+import { resolvePlan } from '../../plan/resolve.js';
+import { loadOfBenchmark } from '../../scorecard/benchmark.js';
 
+const catalogue = await openCatalogue();
 const own = row(
   'ours',
   [
@@ -61,4 +65,20 @@ it('recommends nothing after an interruption', () => {
   const titlesOf = (partial: boolean) =>
     pageOf([setnx], { partial }).blocks.map((block) => 'title' in block && block.title);
   expect([false, true].map((partial) => titlesOf(partial).includes('Recommendation'))).toEqual([true, false]);
+});
+
+it('shows the latency across zones in the first table', () => {
+  const figures = {
+    p99Us: 90_000,
+    isLowerBound: false,
+    freeLockUs: 35_000,
+    failedShare: 0,
+    thresholds: [],
+    warnings: [],
+  };
+  const measured = { ...setnx, benchmark: { outcome: 'measured', figures: { ...figures, waiter: 'own' } } } as const;
+  const plan = resolvePlan({ strategy: 'single', zones: '2ms,35ms' }, catalogue, 1);
+  const [first] = pageOf([measured], { benchmark: loadOfBenchmark(plan) }).blocks.filter((one) => one.kind === 'table');
+  expect(linesOf(first)[0]).toMatch(/^setnx \| 1 \| 35.0ms \| stays locked/);
+  expect(first.remarks[0]).toMatch(/^Measured across zones with round trips of 2ms and 35ms\.$/);
 });

@@ -84,7 +84,7 @@ describe('the blocks', () => {
   const unmeasured = row('a', [], { freeLockUs: null });
   const unsafeAnyway = row('a', [cell('kill', 'BROKEN')], { hasMistake: true, breaksWithoutFault: 'again' });
 
-  const first = 'lock | servers | a server dies | two holders after';
+  const first = 'lock | servers | server dies | two holders after';
   const withLoad = first.replace('servers', 'servers | wait p99 | failed');
 
   it.each<[string, Parameters<typeof pageOf>, string[]]>([

@@ -109,19 +109,28 @@ it('says that it cannot follow another client', async () => {
   expect(requestTraces(runs)[0].events.at(-1)!.text).toContain('cannot be followed');
 });
 
-it('leads with requests that hang, also if that began in an unwatched round', async () => {
-  const before = "if (calls > 3) await send('PING').then(() => send('BLPOP', `${key}:never`, 0));";
-  const free = { keys: '2', workers: '2', wait: '100ms', 'key-choice': 'own', hold: '0', think: '0' };
-  const result = await run(adapter('hangs', clients.ioredis.replace('commandTimeout: 5000', ''), before), free);
-  const [one] = result.runs;
-  expect([one.isWatched, one.request]).toMatchObject([true, { kind: 'hung', hungCount: 2 }]);
-  expect(rowsOf(one).slice(-2)).toEqual([
-    ['hangs.mjs:1', expect.stringMatching(/^BLPOP .* → no reply$/)],
-    [null, 'acquire has not returned'],
-  ]);
-  const { answer } = summaryOfRun(result);
-  expect(answer[0]).toMatch(
-    /^hangs: 2 requests hung for up to .*, also while no job ran on their keys.* hangs.mjs:1\.$/,
-  );
-  expect(answer.join()).not.toContain('too short');
-}, 60_000);
+const hang = "if (calls > 3) await send('PING').then(() => send('BLPOP', `${key}:never`, 0));";
+
+it.concurrent.each([
+  ['acquire', hang, undefined],
+  ['release', '', `await send('DEL', key); ${hang}`],
+])(
+  'leads with requests whose %s hangs, also if that began in an unwatched round',
+  async (call, before, release) => {
+    const free = { keys: '2', workers: '2', wait: '100ms', 'key-choice': 'own', hold: '0', think: '0' };
+    const client = clients.ioredis.replace('commandTimeout: 5000', '');
+    const result = await run(adapter(`hung-${call}`, client, before, release), free);
+    const [one] = result.runs;
+    expect([one.isWatched, one.request]).toMatchObject([true, { kind: 'hung', hungCount: 2 }]);
+    expect(rowsOf(one).slice(-2)).toEqual([
+      [`hung-${call}.mjs:1`, expect.stringMatching(/^BLPOP .* → no reply$/)],
+      [null, `${call} has not returned`],
+    ]);
+    const { answer } = summaryOfRun(result);
+    expect(answer[0]).toMatch(
+      /^hung-\w+: 2 requests hung for up to .*, also while no job ran on their keys.*\.mjs:1\.$/,
+    );
+    expect(answer.join()).not.toContain('too short');
+  },
+  90_000,
+);
