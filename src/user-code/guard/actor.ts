@@ -100,9 +100,10 @@ function traceTimers(): void {
       around(owner, name, (args, go) => asTimer(name === 'setInterval', () => go(args)));
   around(Socket.prototype, 'setTimeout', (args, go) => asTimer(false, () => go(args)));
   around(AbortSignal, 'timeout', (args, go) => asTimer(false, () => go(args)));
-  // Only a timer that has already fired takes the context of the code that restarts it.
-  around(timerPrototype, 'refresh', (args, go, timer: { _destroyed: boolean }) =>
-    timer._destroyed ? asTimer(false, () => go(args)) : go(args),
+  // Only a timer that has already fired takes the context of the code that restarts it. A cleared timer stays cleared,
+  // although a socket tries to restart it at every read and write.
+  around(timerPrototype, 'refresh', (args, go, timer: { _destroyed: boolean; _idleTimeout: number }) =>
+    timer._destroyed && timer._idleTimeout >= 0 ? asTimer(false, () => go(args)) : go(args),
   );
   syncBuiltinESMExports();
 }
