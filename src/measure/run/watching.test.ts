@@ -65,7 +65,7 @@ it('times a lock unwatched, and counts its commands in a round that is not timed
 });
 
 it('keeps one error, and measures all locks again with watching', async () => {
-  const broken = adapter('once.mjs', "if (calls === 200) throw new RangeError('broken');");
+  const broken = adapter('once.mjs', "if (calls === 20) throw new RangeError('broken');");
   const { runs } = await run(`${adapter('sound.mjs')},${broken}`);
   expect(runs.map(({ isWatched, errors, requests }) => [isWatched, errors, requests.failed])).toEqual([
     [true, {}, 0],
@@ -76,7 +76,7 @@ it('keeps one error, and measures all locks again with watching', async () => {
 });
 
 it('keeps one refusal too', async () => {
-  const { runs } = await run(adapter('refuses.mjs', 'if (calls === 200) return null;'));
+  const { runs } = await run(adapter('refuses.mjs', 'if (calls === 20) return null;'));
   expect([runs[0].isWatched, runs[0].requests.gaveUp]).toEqual([true, 1]);
 });
 

@@ -125,7 +125,7 @@ describe('the diagram of a double grant', () => {
     expect(verdict.evidence).toMatchObject([
       { kind: 'overlap', key: 0, entering: 'w1.2', inside: 'w0.1', moreEntered: 1, diagram: { leftOut: 0 } },
     ]);
-    expect(shown(verdict)[0]).toContain('1 more client acquired the same lock');
+    expect(shown(verdict)[0]).toContain('1 more request acquired the same lock');
     expect(verdict.violations).toBe(1);
   });
 });
