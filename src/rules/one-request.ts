@@ -3,7 +3,7 @@ import type { RequestTimeline } from '../contract/index.js';
 
 const kindsInOrder: readonly RequestTimeline['kind'][] = ['hung', 'failed', 'gave up', 'slowest'];
 
-/** Of the requests that hang, the one that got furthest may hold what the others wait for. */
+/** Counts the finished steps of a hung request. The request with the most may hold what the others wait for. */
 const progressOf = ({ kind, lines }: RequestTimeline): number =>
   kind === 'hung' ? lines.filter(({ isOpen }) => !isOpen).length : 0;
 

@@ -7,7 +7,7 @@ import { MissingWaits } from './bad-cell.js';
 const leastByChance = 10;
 /** Clocks of several hosts and late log lines make a few jobs overlap that did not. */
 const toleratedShare = 0.1;
-/** Of a longer file, the rows from its busiest minute on are enough. */
+/** The search for overlaps reads at most this many rows. In a longer file, they start at its busiest minute. */
 const mostRows = 100_000;
 
 /** Counts the jobs that overlap the previous one of their key: if the times are starts, ends, or unrelated to the jobs. */

@@ -42,7 +42,7 @@ export class FollowedRequest {
   endNs: number | null = null;
   stage: 'acquire' | 'job' | 'release' = 'acquire';
   hasReleaseSent = false;
-  /** What the acquire or the release has thrown. */
+  /** The error that the acquire or the release has thrown. */
   failure: { readonly error: unknown } | null = null;
   #running = 0;
   /** The end of the latest step. */
