@@ -6,6 +6,7 @@ import {
   hideSecrets,
   rememberPassword,
   rememberSetting,
+  secretMasker,
   secretsForChild,
   streamMasker,
 } from './passwords.js';
@@ -93,10 +94,37 @@ it.each(['{"u":"http://api.example:8080/v1/a"},', '//a:', 'password', "pwd:'\n",
   },
 );
 
-it('masks the whole of a secret that contains a shorter one', () => {
-  expect(hideSecrets('sent key-9f3a7c-live-81d2', { A_TOKEN: '9f3a7c', B_TOKEN: 'key-9f3a7c-live-81d2' })).toBe(
-    'sent ***',
-  );
+it.each([
+  ['contains a shorter one', 'key-9f3a7c-live-81d2', '9f3a7c', 'key-9f3a7c-live-81d2'],
+  ['is cut, and contains a shorter one', 'key-9f3a7c41-live-81d2-e5b0', '9f3a7c41', 'key-9f3a7c41-live-81d'],
+  ['overlaps another', 'key-9f3a7c-live', '7c-live-81d2', 'key-9f3a7c-live-81d2'],
+  ['starts like a longer one', 'key-9f3a7c-live-81d2', 'key-9f3a7c-live-e5b0-77', 'key-9f3a7c-live-81d2'],
+  ['follows its own start', `${'7a'.repeat(8)}-81d2`, '', `${'7a'.repeat(9)}-81d2`],
+])('masks the whole of a secret that %s', (_, secret, other, text) => {
+  expect(hideSecrets(`sent ${text} again`, { A_TOKEN: other, B_TOKEN: secret })).toBe('sent *** again');
+});
+
+it.each([
+  ['six characters inside a word', ['Ub3Xy9'], 'xUb3Xy9y', 'x***y'],
+  ['a long password that starts with a short one', ['wq4', 'wq4.Xy81a7'], 'got wq4.Xy81a7', 'got ***'],
+  ['a short password that starts with a shorter one', ['zq', 'zq.c7'], 'got zq.c7', 'got ***'],
+  ['a short password with the signs of a pattern', ['z+(q'], 'got z+(q', 'got ***'],
+])('masks %s', (_, passwords, text, shown) => {
+  passwords.forEach(rememberPassword);
+  expect(hideSecrets(text, {})).toBe(shown);
+});
+
+it('masks a setting in a stream', () => {
+  rememberSetting('tenant-birch-live');
+  expect(streamMasker()('no tenant-birch-live\n')).toBe('no ***\n');
+});
+
+it('collects the secrets of a masker once, at its first call', () => {
+  const hide = secretMasker('errors');
+  rememberPassword('Early-5d1c');
+  hide('');
+  rememberPassword('Late-5d1c');
+  expect(hide('Early-5d1c Late-5d1c')).toBe('*** Late-5d1c');
 });
 
 it('tells a child to mask a setting in errors, but not in commands', () => {

@@ -72,23 +72,26 @@ function hideWord(text: string, password: string): string {
   return text.replace(new RegExp(`(?<![\\w-])${RegExp.escape(password)}(?![\\w-]|://)`, 'g'), mask);
 }
 
-function hideWhole(text: string, secret: string): string {
-  return secret.length < shortestSecret || plainWord.test(secret)
-    ? hideWord(text, secret)
-    : text.replaceAll(secret, mask);
-}
+const isWord = (secret: string): boolean => secret.length < shortestSecret || plainWord.test(secret);
 
-/** Masks the start of a long secret, where its end was cut off. */
-function hideStart(text: string, secret: string): string {
-  if (secret.length <= shortestPrefix) return text;
+/** Returns where a text has a secret, or the start of a long one whose end was cut off. */
+function* placesOf(secret: string, text: string): Generator<readonly [start: number, end: number]> {
   const prefix = secret.slice(0, shortestPrefix);
-  let masked = '';
-  let done = 0;
-  for (let at = text.indexOf(prefix); at >= 0; at = text.indexOf(prefix, done)) {
+  for (let at = text.indexOf(prefix); at >= 0; at = text.indexOf(prefix, at + 1)) {
     let length = prefix.length;
     while (length < secret.length && text[at + length] === secret[length]) length += 1;
-    masked += `${text.slice(done, at)}${mask}`;
-    done = at + length;
+    yield [at, at + length];
+  }
+}
+
+/** Finds all secrets before it masks one, because the mask of one would hide another that overlaps it. */
+function hidePlaces(text: string, secrets: readonly string[]): string {
+  const places = secrets.flatMap((secret) => [...placesOf(secret, text)]).sort(([one], [other]) => one - other);
+  let masked = '';
+  let done = 0;
+  for (const [start, end] of places) {
+    if (start >= done) masked += `${text.slice(done, start)}${mask}`;
+    done = Math.max(done, end);
   }
   return masked + text.slice(done);
 }
@@ -108,9 +111,8 @@ export function secretMasker(of: 'errors' | 'commands'): (text: string) => strin
 }
 
 function hideAll(text: string, secrets: readonly string[]): string {
-  let masked = text;
-  for (const secret of secrets) masked = hideWhole(masked, secret);
-  for (const secret of secrets) masked = hideStart(masked, secret);
+  const { words = [], others = [] } = Object.groupBy(secrets, (secret) => (isWord(secret) ? 'words' : 'others'));
+  const masked = words.reduce(hideWord, hidePlaces(text, others));
   return hidePasswords(masked).replace(namedPassword, `$1$2${mask}$2`).replace(unquotedPassword, `$1${mask}`);
 }
 
