@@ -108,6 +108,7 @@ export default defineConfig({
       // A benchmark of a lock file counts how its costs grow only in the tests that are about that.
       BENCH_SKIPS_GROWTH: '1',
     },
+    setupFiles: process.env['NODE_V8_COVERAGE'] === undefined ? [] : ['src/base/coverage.testing.ts'],
     // Node imports the compiled files itself, which is faster than Vite's transform. Modules cannot be replaced.
     server: { deps: { external: [/\/dist\//] } },
     reporters: [isQuick ? 'minimal' : 'default', closingLine],

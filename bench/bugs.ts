@@ -1,6 +1,6 @@
 /**
  * `npm run bench:mistakes`: runs lockbench on locks that are known to be correct or broken. Exits with 1 if a verdict
- * is wrong, or if two lockbench commands disagree. Writes results/published/mistakes.md.
+ * is wrong, or if two lockbench commands disagree.
  *
  * Takes about 45 minutes on two cores. An interrupted run resumes at the same commit.
  *
@@ -16,7 +16,7 @@ import { findNewestServers } from '../src/servers/install/newest-servers.js';
 import { lockFiles, type LockFile } from '../src/cli/e2e/locks.testing.js';
 import { isBugName } from '../src/contract/finding-names.js';
 import type { LockFindingName, Simulation } from '../src/contract/index.js';
-import { publish, unfinished } from './publish.js';
+import { unfinished } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const isQuick = process.argv.includes('--quick');
@@ -159,7 +159,6 @@ ${wrong.map(({ row }) => `\n- Wrong verdict: ${row}\n`).join('')}
 - Each lock gets the default simulation. The only options are \`--env\` and \`--nodes\`.
 - ${isQuick ? 'Each lock ran on one of three server versions. This quick run does not check that the other commands report the same bugs.' : agreement}
 `;
-if (parts.length === 0) publish('mistakes', text, `bench:mistakes${isQuick ? ' -- --quick' : ''}`);
-else process.stdout.write(text);
+process.stdout.write(text);
 if (parts.length === 0 && right === locks.length) rmSync(keptRows);
 process.exitCode = right === locks.length ? 0 : 1;

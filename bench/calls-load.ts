@@ -1,6 +1,6 @@
 /**
- * `npm run bench:calls-load`: measures the accuracy and overhead of application load tests, and writes
- * results/published/calls-load.md. It compares the time breakdown with the app's own timers, the CPU time with and
+ * `npm run bench:calls-load`: measures the accuracy and overhead of application load tests.
+ * It compares the time breakdown with the app's own timers, the CPU time with and
  * without instrumentation, and the memory of a short and a long run. Needs Linux, because it reads /proc.
  */
 import { execFileSync, spawn } from 'node:child_process';
@@ -19,7 +19,6 @@ import type { Result } from '../src/contract/index.js';
 import { CallsSession } from '../src/apps/load/session.js';
 import { learnLocks } from '../src/apps/load/quiet-run.js';
 import { GuardFolder } from '../src/user-code/guard/guard-folder.js';
-import { publish } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const calls = { redis: ['REDIS_URL'], postgres: ['DATABASE_URL'] };
@@ -123,8 +122,7 @@ const parts = Object.entries(short.result.runs[0]!.calls!.calls[0]!.partsUs).map
 const [plain, watched, ratio] = await cpuUs();
 const rows = parts.map(({ part, reportedMs, ownMs }) => `| \`${part}\` | ${reportedMs} | ${ownMs} |`);
 const largestErrorMs = Math.max(...parts.map(({ reportedMs, ownMs }) => Math.abs(Number(reportedMs) - Number(ownMs))));
-publish(
-  'calls-load',
+console.log(
   `# Accuracy and overhead of application load tests
 
 When lockbench [load-tests an application](../../docs/calls-load.md), it instruments the app's clients to show where each call spends its time. This page measures how accurate that breakdown is, and what the instrumentation costs.

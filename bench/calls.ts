@@ -1,5 +1,5 @@
 /**
- * `npm run bench:calls`: tests the apps of `test-data/calls/`, and writes results/published/calls.md. Exits with 1 if a
+ * `npm run bench:calls`: tests the apps of `test-data/calls/`. Exits with 1 if a
  * verdict is wrong. Each correct app is tested again with ten times as many interleavings, unless `--quick` is given.
  *
  * Further arguments name application tests outside this repository, as `broken=LABEL=PATH` or `correct=LABEL=PATH`. A fourth
@@ -14,7 +14,6 @@ import { text } from 'node:stream/consumers';
 import { every, nowMs } from '../src/base/clock.js';
 import type { Simulation } from '../src/contract/index.js';
 import { appsFolder as folder, installPackages } from '../src/cli/e2e/apps.testing.js';
-import { publish } from './publish.js';
 
 const isQuick = process.argv.includes('--quick');
 const root = join(import.meta.dirname, '..', '..');
@@ -102,23 +101,12 @@ for (const [kind, label, path, accept] of [
   console.log(rows.at(-1));
 }
 const wrong = rows.filter((row) => row.includes('(wrong)')).map((row) => `- ${row}`);
-publish(
-  'calls',
+console.log(
   `# How many race conditions application tests find
 
 \`simulate\` ran the [application tests](../../docs/calls.md) of apps that are known to be correct or buggy. It gave the expected verdict for ${right} of ${rows.length} apps.
-lockbench's checks were developed with these apps, so the held-out results below are a better guide to what it will find in yours.
+lockbench's checks were developed with these apps, so expect more missed bugs in others.
 ${wrong.length === 0 ? '' : `\n${wrong.join('\n')}\n`}
-## Held-out results
-
-| apps | what was counted | result |
-| --- | --- | --: |
-| 71 apps that a model wrote and labelled without seeing the checks | bugs missed | 6 of 34 |
-| the same 71 apps | correct apps reported as buggy | 0 of 37 |
-| apps rebuilt from public bug reports that had not been used in development | bugs found | 2 of 6 |
-
-Each count is from the first run of its apps, before any check could be adapted to them. So the table does not describe the commit below. It cannot be reproduced, because these apps are not in the repository.
-
 ## Method and limits
 
 - The ${own.length} test apps are in \`test-data/calls/\`. The first line of each file says what is right or wrong with it. A model wrote the apps and their labels.
@@ -126,6 +114,5 @@ Each count is from the first run of its apps, before any check could be adapted 
 - Each app runs with the default options. An app whose bug needs a failed request also gets \`--fault error\`.
 - A verdict is as expected if \`simulate\` finds a bug in a buggy app, or finds none in a correct app and is not inconclusive.
 `,
-  `bench:calls${isQuick ? ' -- --quick' : ''}`,
 );
 process.exitCode = Number(right < rows.length);

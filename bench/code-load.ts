@@ -1,6 +1,6 @@
 /**
- * `npm run bench:code`: puts the locks that `lockbench init --like` generates under load, and freezes their server once. Writes
- * results/published/code.md, which describes the method. Exits with 1 if a check fails or is inconclusive.
+ * `npm run bench:code`: puts the locks that `lockbench init --like` generates under load, and freezes their server once.
+ * Prints the results and the method. Exits with 1 if a check fails or is inconclusive.
  * With arguments, such as `single-ioredis unique-key --duration 20s --seed 2`, it only prints the table.
  */
 import { execFileSync } from 'node:child_process';
@@ -17,7 +17,6 @@ import { newProcessFolder } from '../src/base/temp-folder.js';
 import { formatCount, formatMs, formatPercent, parseDurationMs } from '../src/base/units.js';
 import { fullMachine, machineBusyRatio, sampleUsage, type UsageSample } from '../src/measure/run/usage.js';
 import { importFile } from '../src/user-code/import-file.js';
-import { publish } from './publish.js';
 
 const root = join(import.meta.dirname, '..', '..');
 const [usualRateHz, keys, processes, shortMs, longMs, longShare] = [300, 100, 2, 30, 800, 0.02];
@@ -324,7 +323,6 @@ ${results.map(({ row }) => row).join('\n')}
 - The seed is ${seed}, and the servers are ${[...new Set(results.map(({ version }) => version))].join(' and ')}. Clients and servers shared the cores, and the servers did not sync to disk.
 `;
   const isWhole = process.argv.length === 2;
-  if (isWhole) publish('code', page);
   process.stdout.write(isWhole ? page : page.slice(0, page.indexOf('\n## How to read')));
   process.exitCode = wrong.length + open.length === 0 ? 0 : 1;
 }

@@ -39,7 +39,7 @@ publish(
   'libraries',
   `# Conformance of lock libraries for Node
 
-What does a lock library do when Redis replies late, a connection breaks, or a server is down? [\`lockbench conform\`](../../docs/conform.md) ran ${results[0].cases.length} tests against ${locks.length} lock implementations from npm. The main results:
+What does a lock library do when Redis replies late, a connection breaks, or a server is down? [\`lockbench conform\`](../../docs/full-strategy.md#conformance-tests) ran ${results[0].cases.length} tests against ${locks.length} lock implementations from npm. The main results:
 
 ${faults.join('\n')}
 

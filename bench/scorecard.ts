@@ -74,7 +74,7 @@ function publishDesigns(): void {
   const text = `# Which lock is safe under which fault?
 
 \`lockbench scorecard --strategy ${designs}\` on ${servers.join(', ')}.
-[The rules](../../docs/scorecard-cells.md) explain each fault and each cell. The recommendation chooses among these six locks, under these faults. A lock that passes here can still be unsafe under [the other faults](faults.md), which also cover published libraries. [The README](../../README.md) covers four more designs.
+[The rules](../../docs/scorecard-cells.md) explain each fault and each cell. The recommendation chooses among these six locks, under these faults. "No violation" below refers only to these faults: etcd and ZooKeeper, like every other lock, are unsafe under some of [the other faults](faults.md), such as clock drift or an expired session. [The README](../../README.md) covers four more designs.
 
 ${linked}`;
   publish('scorecard', text);

@@ -3,7 +3,7 @@
  * the time until the first lock operation of a run. `--pairs` sets the number of measurements.
  *
  * - `--estimates`: instead checks the durations that commands announce. Exits with 1 if one is more than 25 % off.
- * - `--against OTHER-CLONE`: instead times whole commands against another built clone, and publishes the result.
+ * - `--against OTHER-CLONE`: instead times whole commands against another built clone.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { freshSeed, seededRandom } from '../src/base/random.js';
 import { openGrants } from '../src/measure/record/grant-files.js';
 import { clusteredBootstrap, minClusters, median } from '../src/base/statistics.js';
 import { checkEstimates } from './estimates.js';
-import { publishTimes } from './timed-commands.js';
+import { compareTimes } from './timed-commands.js';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const program = fileURLToPath(new URL('../../src/bin.mjs', import.meta.url));
@@ -28,7 +28,7 @@ const { values } = parseArgs({
 });
 if (values.estimates === true) process.exit(checkEstimates(root) ? 0 : 1);
 if (values.against !== undefined) {
-  publishTimes(root, resolve(values.against), Number(values.pairs ?? 3));
+  compareTimes(root, resolve(values.against), Number(values.pairs ?? 3));
   process.exit(0);
 }
 const pairs = Number(values.pairs ?? 30);

@@ -4,7 +4,6 @@ import { appendFileSync, copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { median } from '../src/base/statistics.js';
-import { publish } from './publish.js';
 
 /** Calls `use` with a git repository whose `lock.mjs` has a harmless uncommitted change. */
 export function withProject<T>(root: string, use: (project: string) => T): T {
@@ -48,8 +47,8 @@ const commands = [
   'npm test',
 ];
 
-/** Times the main commands of two built clones alternately. Prints their ratios, and publishes the times of `root`. */
-export function publishTimes(root: string, other: string, pairs: number): void {
+/** Times the main commands of two built clones alternately. Prints their ratios, and the times of `root`. */
+export function compareTimes(root: string, other: string, pairs: number): void {
   const rowOf = (command: string, project: string): string => {
     const seconds: number[][] = [[], []];
     for (let pair = 0; pair < pairs; pair += 1)
@@ -71,5 +70,5 @@ ${rows.join('\n')}
 
 Each time is ${pairs === 1 ? 'that of one run' : `the median of ${pairs} runs`} of the whole process, which was built beforehand. Times depend on the machine. \`lock.mjs\` is [the tutorial's fixed lock](../../docs/tutorials/fixed-lock.mjs), and \`compare\` sees a harmless change to it. A lock that renews its lease or uses several servers takes longer to simulate.
 `;
-  publish('times', text, 'bench:start -- --against OTHER-CLONE');
+  console.log(text);
 }

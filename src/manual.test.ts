@@ -72,11 +72,20 @@ it('messages link only to pages and anchors that exist', () => {
   const sources = files
     .filter((file) => /(?<!\.test|testing)\.ts$/.test(file))
     .map((file) => textOf(join('src', file)));
-  const links = [...sources.join('\n').matchAll(/(?:documentPath\('|\bdocs\/)([\w-]+\.md)(?:'\)\})?(?:#([\w-]+))?/g)];
+  // A page is named by a path, by `documentPath`, by the field `docs` of a diagnostic, or by `link(page, anchor)`.
+  const pattern =
+    /(?:documentPath\('|\bdocs\/|[dD]ocs(?::| =) '|[:?] '|link\(')([\w-]+\.md)(?:'\)\})?(?:(?:#|', ')([\w-]+))?/g;
+  const links = [...sources.join('\n').matchAll(pattern)];
   const broken = links.filter(([, name, anchor]) => {
     const page = join('docs', name);
     return !documents.includes(page) || (anchor !== undefined && !anchorsOf(page).includes(anchor));
   });
-  expect(links).not.toEqual([]);
+  expect(links.map(([, , anchor]) => anchor)).toEqual(
+    expect.arrayContaining(['your-files', 'how-outcomes-are-compared', 'violations', 'break-mutual-exclusion']),
+  );
   expect(broken.map(([link]) => link)).toEqual([]);
+});
+
+it('a guide leaves its exact rules to the reference', () => {
+  expect(documents.filter((page) => anchorsOf(page).includes('exact-rules'))).toEqual([]);
 });

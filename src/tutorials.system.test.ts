@@ -52,7 +52,9 @@ function stepsOf(page: string): readonly Step[] {
  * unconfirmed ratio of throughputs. A `?` after the ratio of p99 waits stays, because the tutorial relies on that ratio.
  */
 function withoutMeasurements(text: string): string {
+  // The wait breakdown gains the column "other" if a request is still waiting at the end of the run.
   return text
+    .replace(/(?<=no job running) +other\b/g, '')
     .replace(/-{2,}(?= |$)/gm, ' ')
     .replace(/\]\?(?= +\d)/g, ']')
     .replace(/≥?\d[\d.,]*(?:us|ms|s|\/s| %)?|(?<= )-(?= |$)/gm, '#')
@@ -91,8 +93,7 @@ it.for(pages)('%s works from a clone', (page, { skip }) => {
     skip(ended.status !== 0 && commands.includes('npm install') && offlinePattern.test(output), 'npm is offline');
     const testsLock = /^(lock)?bench /m.test(commands);
     expect(ended.status, commands + output).toBe(testsLock ? expectedCodes.shift() : 0);
-    // The wait breakdown gains the column "other" if a request is still waiting at the end of the run.
-    const printed = withoutMeasurements(output.replaceAll(/(?<=no job running) +other\b/g, ''));
+    const printed = withoutMeasurements(output);
     const missing = shown.filter((line) => !printed.includes(withoutMeasurements(line)));
     expect(missing, commands + output).toEqual([]);
   }

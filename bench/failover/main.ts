@@ -5,6 +5,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { failoverKinds } from '../../src/contract/failover.js';
@@ -12,8 +13,8 @@ import { publish, unfinished } from '../publish.js';
 import { allCells, topologies, type Cell, type Topology } from './cells.js';
 import type { Outcome } from './run-cell.js';
 
-/** The runs mostly wait, and the page has no times. */
-const runsAtOnce = 6;
+/** More runs than cores starve each other, and a starved run that does not recover is inconclusive. */
+const runsAtOnce = availableParallelism();
 const load = { workers: '2', contenders: '1', keys: '1', hold: '20ms', think: '40ms', ttl: '2s', warmup: '500ms' };
 const titles = { replicated: 'Managed endpoint', sentinel: 'Sentinel', 'redis-cluster': 'Cluster' };
 const recoveryLabels = { recovered: 'recovered', 'no recovery': '**no recovery**', 'not decided': 'inconclusive' };
@@ -111,7 +112,7 @@ ${topologies.map(section).join('\n\n')}
 
 - Each test is one run of [\`--fault failover\`](../../docs/failover.md) with \`${loadText.join(' ')}\`.
 - The rows of ioredis ${versionOf('ioredis')} and node-redis ${versionOf('redis')} use the same \`SET NX PX\` lock. \`simple-redis-mutex\` uses node-redis, and the other libraries use ioredis.
-- The managed endpoint is [a simulation](../../docs/failover.md#limits) of one address that moves to the new primary. It leaves old connections open, except in the rows with \`connections=closed\`. Your provider may behave differently.
-- The page gives no recovery times, because ${runsAtOnce} tests shared the machine.
+- The managed endpoint is [a simulation](../../docs/fault-rules.md#limits-of-failover-tests) of one address that moves to the new primary. It leaves old connections open, except in the rows with \`connections=closed\`. Your provider may behave differently.
+- The page gives no recovery times, because several tests shared the machine.
 `;
 if (outcomes.size === cells.length) publish('failover', page);

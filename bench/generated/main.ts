@@ -1,16 +1,15 @@
 /**
  * `npm run bench:generated -- SEED [COUNT] [--time] [--stories N]`: compares the verdicts about generated apps with those of a brute-force model.
- * Keeps the apps in results/generated/. Tests 200 by default, and writes results/published/generated.md from 50 on.
+ * Keeps the apps in results/generated/. Tests 200 by default.
  * With `--time`, the apps also sleep, have leases, and queue jobs. That tests 100, and writes generated-time.md.
  */
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../../src/base/random.js';
 import { evaluateApp, verdicts, type Evaluated } from './evaluate-app.js';
 import { appsFolder, installPackages } from '../../src/cli/e2e/apps.testing.js';
-import { publish } from '../publish.js';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -77,6 +76,4 @@ The rows are the model's labels, and the columns are the verdicts of \`simulate\
 - ${testCases === undefined ? 'Each app gets the default simulation' : `Each simulation was limited to ${testCases} test cases`}.
 - **Expect more missed bugs with real apps.** The checks were developed with this generator, and its apps change only one number.
 `;
-const script = `bench:generated -- ${seed} ${all.length}${hasTime ? ' --time' : ''}${testCases === undefined ? '' : ` --stories ${testCases}`}`;
-if (all.length >= 50) publish(basename(folder), page, script);
 console.log(page);

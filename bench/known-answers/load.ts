@@ -128,7 +128,7 @@ export const loadParts: Readonly<Record<string, Part>> = {
     title: 'Reported capacity',
     isOwnAnswer: true,
     subject:
-      'The scorecard, a ramp and `--rate max` each report the highest rate that a lock can [sustain](../../docs/capacity.md). A run at 0.9 times that rate must be sustained, and a run at 1.2 times that rate must not. Here, "expected" is the requested rate, and "measured" is the rate that the run reached.',
+      'The scorecard, a ramp and `--rate max` each report the highest rate that a lock can [sustain](../../docs/load-test.md#find-the-capacity). A run at 0.9 times that rate must be sustained, and a run at 1.2 times that rate must not. Here, "expected" is the requested rate, and "measured" is the rate that the run reached.',
     method: `The "even" load is one key with jobs of 10 ms, which allows 100 jobs per second. Its runs last 20 s. The "uneven" load is \`${realJobs}\` with 50 clients, which allows 161 per second. Its runs last 60 s, because one long job can decide a shorter run.`,
     rows: capacityRows,
   },

@@ -127,7 +127,7 @@ export function speedLegend(contenders: string): string {
 - \`single\` and \`redlock\`, with their \`-fair\` and \`-notify\` variants, are the built-in locks. \`client=pipelined\` is lockbench's own Redis client, which sends several commands in one write.
 - \`profile=default\` is a library with the default settings of its Redis client. With \`profile=pipelined\`, it gets [the settings of the built-in locks](../../docs/strategies.md#published-libraries), and its client pipelines commands.
 - \`like-…\` is a lock that \`init --like\` generates. It is compiled beforehand, like the libraries, and also sets up the renewal of each lease. It creates an abort signal only for a job that reads it, and these jobs do not. It runs as a user's adapter.
-- \`raw\` and \`raw-fanout\` are a few lines of code without a library.
+- \`raw\` and \`raw-fanout\` are a few lines of code without a library. They do not retry, so most of their contended requests fail.
 `;
 }
 

@@ -132,6 +132,7 @@ describe('an error', () => {
     'duplicate key value violates unique constraint "locks_pkey"',
     "NOPERM User app has no permissions to run the 'client|setinfo' command",
     "TypeError: Cannot read properties of undefined (reading 'release')",
+    "ModuleNotFoundError: No module named 'redis'",
     `can't take "the-lock", it's busy for '30s'`,
   ])('keeps its message and the names in it: %s', (text) => expect(shownError(text, supplied)).toBe(text));
 

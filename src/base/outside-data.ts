@@ -58,7 +58,7 @@ const unixTime = /^1[5-9]\d{8}((\d{3})*|[.,]\d+)$/;
 /** Matches a quoted text. JSON has quotes inside, and a text that the server has cut has no closing quote. */
 const quotedText = /(?<!\w)(['"`])([[{].*|.*?)(\1(?=[.,:;)\]}]*(?:\s|$))|$)/gm;
 const beforeName =
-  /\b(relation|table|column|constraint|index|function|schema|database|role|user|parameter|(sub)?command|reading|setting|property|module|package|from|into|update|where) $/i;
+  /\b(relation|table|column|constraint|index|function|schema|database|role|user|parameter|(sub)?command|reading|setting|property|module( named)?|package|from|into|update|where) $/i;
 const afterName = /^ ((sub)?command|argument|property|key)\b/;
 
 /** The parts of an error in turn: a time, a duration, a number in groups, or a word with its inner punctuation. */

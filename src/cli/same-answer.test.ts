@@ -88,3 +88,9 @@ it.each<[string, Partial<RetryPlan>]>([
   const { strategies } = (await prepared('run', lock)).plan as Plan;
   expect(withBackoff(strategies[0]).retry).toMatchObject(retry);
 });
+
+it('warns about a TTL that lacks its unit', async () => {
+  expect((await prepared('run', 'single', '--ttl', '10')).warnings).toContainEqual(
+    expect.stringContaining('--ttl 10s'),
+  );
+});

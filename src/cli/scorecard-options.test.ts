@@ -55,7 +55,11 @@ describe('the lock that is measured', async () => {
   const resolve = (options: RawOptions) => resolvePlan(options, catalogue, 0);
   const tools = { resolve, out: folder, lockTests: new Map(), signal: new AbortController().signal };
   const shipped = (strategy: string) =>
-    shippedAs(strategy, 3000, { ...tools, writeCode: (design, settings) => writeCode(folder, design, settings, 0) });
+    shippedAs(
+      strategy,
+      { waitMs: 3000 },
+      { ...tools, writeCode: (design, settings) => writeCode(folder, design, settings, 0) },
+    );
   const retry = { kind: 'uniform', minMs: 10, maxMs: 30 };
 
   it('has a TTL that outlasts its jobs', () => {

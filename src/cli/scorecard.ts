@@ -101,7 +101,6 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         load,
         faults: catalogue.faults,
         benchmark,
-        ...(given['zones'] !== undefined && { zones: [given['zones']].flat().map(String) }),
         resolve,
         writeCode: (design, settings) => writeCode(store.where, design, settings, seed),
         out: store.where,
@@ -125,7 +124,7 @@ export const prepareScorecard: PrepareCommand = async (args, onPhase) => {
         ? interruption.exitCode()
         : isImpossible
           ? exitCodes.threshold
-          : exitCodeOf(card, file !== undefined);
+          : exitCodeOf(card, file);
       store.writeJson(scorecardFile, { ...card, exitCode });
       const page = scorecardPage({ ...card, exitCode }, exitCode, `${cores} cores, ${cpu}, Node ${node}.`, store.where);
       return saveAndPublish(reports, page, exitCode, (text) => progress.note(text));

@@ -28,6 +28,7 @@ import { variableOf } from '../rules/env-values.js';
 import { checkVariablesAreRead } from '../verify/own-lock/unread-variables.js';
 import { replayLines } from '../rules/replay-text.js';
 import { decisiveRoundMs, needsDecisiveRound } from '../measure/sweeps/tuning.js';
+import { inSweepTurns } from '../plan/measurements.js';
 
 export async function prepareSweep(args: Args, options: readonly VariedOption[]): Promise<PreparedCommand> {
   if (args['rate'] === 'max') return prepareRateSearch(args, options);
@@ -43,7 +44,7 @@ export async function prepareSweep(args: Args, options: readonly VariedOption[])
     usual.map(({ plan }) => plan),
   );
   const planned = isShort ? await planAll({ duration: `${decisiveRoundMs}ms` }) : usual;
-  const plans = planned.map(({ plan }) => plan);
+  const plans = planned.map(({ plan }) => inSweepTurns(plan));
   const variables = options.flatMap(({ name }) => variableOf(name) ?? []);
   const unread = await checkVariablesAreRead(variables, plans[0].strategies);
   const { id, seed, unfinished } = identify(args, plans);

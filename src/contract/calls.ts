@@ -113,7 +113,7 @@ export interface CallsRun {
   readonly folder: string;
 }
 
-/** A difference between concurrent and sequential calls that is not a bug. See src/apps/simulation/README.md. */
+/** A difference between concurrent and sequential calls that is not a bug. See docs/calls-rules.md. */
 export interface IgnoredDifference {
   readonly rule:
     | 'refusal'

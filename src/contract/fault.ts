@@ -203,10 +203,10 @@ export interface FaultContenders {
   ): Promise<AffectedContender | null>;
   stepWallClock(byMs: number): Promise<number>;
   /**
-   * Makes the clocks and timers of all clients run at `rate` times the normal speed. Returns how many ms they are ahead
-   * of the true time. Only possible if the fault sets `FaultNeeds.clientClock`.
+   * Makes the clocks and timers of all workers except `sparedWorker` run at `rate` times the normal speed. Returns how
+   * many ms they are ahead of the true time. Only possible if the fault sets `FaultNeeds.clientClock`.
    */
-  setClockRate(rate: number): Promise<number>;
+  setClockRate(rate: number, sparedWorker?: number): Promise<number>;
 }
 
 export interface FaultLab {
@@ -254,6 +254,8 @@ export interface FaultLab {
   movePrimary(to: FaultServer, oldConnections?: 'keep'): Promise<void>;
   /** Makes `replica` replicate from `leader`. `replicationLink` cannot disturb this connection. */
   follow(replica: FaultServer, leader: FaultServer): Promise<void>;
+  /** Connects a replica directly to the primary, past all proxies. Resolves when it replicates again. */
+  bypassProxy(replica: FaultServer): Promise<void>;
   replicationLink(replica: FaultServer): FaultLink;
   /**
    * Returns the connections between a server and the other servers of its cluster. Only possible if the fault sets
@@ -262,6 +264,7 @@ export interface FaultLab {
   peerLinks(server: FaultServer): readonly FaultLink[];
   /** Makes a fault that affects one worker affect this one. Call it before `links`. */
   chooseWorker(worker: number): void;
+  readonly workerCount: number;
   readonly contenders: FaultContenders;
   /** Returns the number of lock requests so far (`begun`), and how many of them are still pending (`underWay`). */
   attempts(): { readonly begun: number; readonly underWay: number };
@@ -319,7 +322,11 @@ export type LockTrait =
   /** A release can delete the lock of another client. */
   | 'unsafe-release'
   | 'tolerates-down'
-  | 'tolerates-loss';
+  | 'tolerates-loss'
+  /** Every replica must confirm an acquire. */
+  | 'waits-for-all'
+  /** More replicas must confirm an acquire than a network partition leaves with the old primary. */
+  | 'waits-for-majority';
 
 /**
  * The effect of a fault on a lock.

@@ -216,11 +216,8 @@ export interface MachineResult {
   readonly clockErrorMs: number;
 }
 
-/**
- * The result of one lock design. If the measurement was repeated, counts and latencies include all repetitions, and
- * rates are the median of the repetitions.
- */
-export interface RunResult extends Hold {
+/** The lock, the servers and the load that a run was asked to measure, as they were really used. */
+export interface RunSettings extends Hold {
   /** Name of the lock design with the options that the user has set, such as "redlock@quorum=all". */
   readonly strategy: string;
   readonly design: string;
@@ -288,7 +285,18 @@ export interface RunResult extends Hold {
   readonly operations: number | null;
   /** Total measured time in ms. */
   readonly durationMs: number;
+  readonly claims: Claims;
+  /**
+   * False if the lock was timed without following its commands, which a short round of their own has counted. Missing
+   * in older results, whose uncontended times are up to 2.5 times as long.
+   */
+  readonly isWatched?: boolean;
+  /** True if the other locks of this run were measured at the same time, on servers of their own. Default: false */
+  readonly isConcurrent?: true;
+}
 
+/** The counts, times and events that a run recorded for one lock. */
+export interface RunMeasurements {
   /**
    * The automatic warm-ups: the longest duration, their number, and how many ended before the speed was steady. Missing
    * if there were none.
@@ -303,8 +311,6 @@ export interface RunResult extends Hold {
   readonly starvedRequests?: number;
   /** The part of `starvedRequests` that never acquired the lock. They count as unfinished. Missing if 0. */
   readonly unservedRequests?: number;
-  /** Null if it was not measured. */
-  readonly waitCheck: WaitCheck | null;
   readonly cutOff?: CutOffClients;
   /** Only if an outage lasted until the end of a round, or no client acquired the lock in it. */
   readonly lastActivity?: LastActivity;
@@ -327,8 +333,6 @@ export interface RunResult extends Hold {
   readonly outages: readonly MeasuredOutage[] | null;
   /** If `outages` is null: the long periods without an acquire, even if no client requested the lock. Else missing. */
   readonly estimatedOutages?: readonly MeasuredOutage[];
-  /** The highest rate sustained during a ramp. Null if the ramp did not find the limit. Missing without a ramp. */
-  readonly capacityHz?: number | null;
   readonly attempts: number;
   readonly tries: number;
   readonly grants: number;
@@ -345,29 +349,19 @@ export interface RunResult extends Hold {
   readonly nodeFailures: readonly NodeFailure[];
   /** Every error, including those that were retried or ignored. */
   readonly errorTable: ErrorTable;
-
-  readonly claims: Claims;
   readonly unreachable: readonly string[];
-
   /** Successful acquires per second. Null if the measurement did not run, or ended before the first one. */
   readonly throughputHz: number | null;
   /** Handoffs per second from one client to another. Null if `throughputHz` is null. */
   readonly handoffHz: number | null;
   /** Share of the handoffs that stayed within one worker and did not wait for a server. Missing if there were none. */
   readonly localHandoffShare?: number;
-  /** Missing unless the lock was measured for at least 10 s in one round, at a constant load. */
-  readonly soak?: Soak;
   /**
    * Commands per acquire and release during the measurement, including retries. Null if they were not counted, for
    * example because the lock has its own connections.
    */
   readonly commandsPerGrant: number | null;
   readonly roundTripsPerGrant: number | null;
-  /**
-   * False if the lock was timed without following its commands, which a short round of their own has counted. Missing
-   * in older results, whose uncontended times are up to 2.5 times as long.
-   */
-  readonly isWatched?: boolean;
   readonly fairness: {
     readonly jain: number | null;
     /**
@@ -407,29 +401,7 @@ export interface RunResult extends Hold {
   readonly serverLoad?: ServerLoad;
   readonly backlog: { readonly peak: number; readonly dropped: number };
   readonly resources: Resources;
-  readonly verdicts: readonly Verdict[];
-  /** Result of the correctness test of a user's own lock. Missing for the locks that come with lockbench. */
-  readonly lockTest?: LockTest;
-  /**
-   * Result of a short control run without any lock. The control run should show many violations. If it shows few, the
-   * benchmark settings cannot detect a broken lock. Null if there was no control run.
-   */
-  readonly detectionPower: { readonly grants: number; readonly violationsPer1000: number } | null;
-  /** True if any request found its key held. Null if the records do not tell. */
-  readonly wasContended: boolean | null;
   readonly faults: readonly FaultRecord[];
-  /** The worst round under the fault `failover`. Missing without that fault. */
-  readonly failover?: FailoverResult;
-  /**
-   * Result of the option `--trials`: the number of repetitions, and the number of repetitions in which the lock failed.
-   * Null without this option.
-   */
-  readonly trials: { readonly count: number; readonly violated: number } | null;
-  /**
-   * Damage that the lock should have prevented, such as "units oversold". `costOnly` means that the damage is only
-   * duplicate work. Null if the test cannot cause any damage.
-   */
-  readonly harm: { readonly words: string; readonly count: number; readonly costOnly: boolean } | null;
   /** Number of reads and writes that the storage refused, because their fencing token was too old. Null if not counted. */
   readonly refusedOperations: number | null;
   /** Locks whose holder crashed: their number, and the longest time in ms that one of them blocked other clients. */
@@ -460,12 +432,10 @@ export interface RunResult extends Hold {
   readonly series: readonly SeriesPoint[];
   /** Start time and outages of the repetition that `series` shows. Missing if they were not recorded. */
   readonly course?: Course;
-  /** The data points of all repetitions, concatenated. Only set if each repetition has too few points for a chart. */
+  /** The data points of all repetitions, concatenated. Missing with faults, with one repetition, or with over 720 points. */
   readonly joinedSeries?: readonly SeriesPoint[];
   readonly seriesRound: number;
   readonly repeats: readonly RepeatResult[];
-  /** True if the other locks of this run were measured at the same time, on servers of their own. Default: false */
-  readonly isConcurrent?: true;
   /** Throughput and latency without contention. Null if they were not measured. */
   readonly freeKey: FreeKey | null;
   /**
@@ -473,6 +443,45 @@ export interface RunResult extends Hold {
    * queueing behind other clients. Null if it was not measured.
    */
   readonly freeLockUs: number | null;
+  /**
+   * Time breakdown of an application test. Each call that returns without an error counts in `grants`. Missing for a
+   * lock.
+   */
+  readonly calls?: CallsLoad;
+  /** Results for each client machine. Missing if all clients ran on one machine. */
+  readonly machines?: readonly MachineResult[];
+}
+
+/** The checks, tests and limits that lockbench evaluated for one lock. */
+export interface RunConclusions {
+  /** Null if it was not measured. */
+  readonly waitCheck: WaitCheck | null;
+  /** The highest rate sustained during a ramp. Null if the ramp did not find the limit. Missing without a ramp. */
+  readonly capacityHz?: number | null;
+  /** Missing unless the lock was measured for at least 10 s in one round, at a constant load. */
+  readonly soak?: Soak;
+  readonly verdicts: readonly Verdict[];
+  /** Result of the correctness test of a user's own lock. Missing for the locks that come with lockbench. */
+  readonly lockTest?: LockTest;
+  /**
+   * Result of a short control run without any lock. The control run should show many violations. If it shows few, the
+   * benchmark settings cannot detect a broken lock. Null if there was no control run.
+   */
+  readonly detectionPower: { readonly grants: number; readonly violationsPer1000: number } | null;
+  /** True if any request found its key held. Null if the records do not tell. */
+  readonly wasContended: boolean | null;
+  /** The worst round under the fault `failover`. Missing without that fault. */
+  readonly failover?: FailoverResult;
+  /**
+   * Result of the option `--trials`: the number of repetitions, and the number of repetitions in which the lock failed.
+   * Null without this option.
+   */
+  readonly trials: { readonly count: number; readonly violated: number } | null;
+  /**
+   * Damage that the lock should have prevented, such as "units oversold". `costOnly` means that the damage is only
+   * duplicate work. Null if the test cannot cause any damage.
+   */
+  readonly harm: { readonly words: string; readonly count: number; readonly costOnly: boolean } | null;
   /** Result of the late-release phase, in which some holders release after their lease has expired. Null if skipped. */
   readonly lateHolders: {
     readonly grants: number;
@@ -483,21 +492,20 @@ export interface RunResult extends Hold {
     /** The error that kept all clients from acquiring the lock. Missing if any acquire succeeded. */
     readonly error?: string;
   } | null;
-  /**
-   * Time breakdown of an application test. Each call that returns without an error counts in `grants`. Missing for a
-   * lock.
-   */
-  readonly calls?: CallsLoad;
   /** Missing unless the run compared application tests. */
   readonly appTest?: AppTest;
-  /** Results for each client machine. Missing if all clients ran on one machine. */
-  readonly machines?: readonly MachineResult[];
   readonly thresholds: readonly ThresholdResult[];
   /** Every metric by its threshold name, such as `wait.p99`. Times are in microseconds, and null is not measured. */
   readonly metrics?: Readonly<Record<string, number | null>>;
   /** The verdict that the reports show. Like `metrics`, it is added when the result is stored or printed. */
   readonly assessment?: RunAssessment;
 }
+
+/**
+ * The result of one lock design. If the measurement was repeated, counts and latencies include all repetitions, and
+ * rates are the median of the repetitions.
+ */
+export interface RunResult extends RunSettings, RunMeasurements, RunConclusions {}
 
 /**
  * Compares the speed of the fastest lock with that of another lock. Speed is the throughput, except in the measurement

@@ -14,7 +14,7 @@ const minShare = 0.5;
 
 export default {
   name: 'client-clock-drift',
-  help: 'makes the clocks and timers of all clients run too slow or too fast',
+  help: 'makes the clocks and timers of the clients run too slow or too fast. Of several workers, one keeps the right time',
   hits: 'contender',
   defaultTarget: '',
   breaksClocks: true,
@@ -28,6 +28,7 @@ export default {
     },
   },
   scorecard: {
+    options: { duration: '5s' },
     predictions: [
       {
         locks: ['never-expires', 'postgres'],
@@ -48,25 +49,28 @@ export default {
   async strike(lab, { rate }) {
     const { contenders } = lab;
     const atMs = lab.nowMs();
-    const startAheadMs = await contenders.setClockRate(rate);
-    const letHoldersGo = keepHoldersInside(lab, lab.ttlMs / rate);
+    // A waiter that sleeps until the lease expires would oversleep on a slow clock, and so never meet the late holder.
+    const sparedWorker = lab.workerCount > 1 ? 0 : undefined;
+    const startAheadMs = await contenders.setClockRate(rate, sparedWorker);
+    const holders = keepHoldersInside(lab, lab.ttlMs / rate, sparedWorker);
+    const whose = sparedWorker === undefined ? 'all clients' : `all clients outside worker ${sparedWorker}`;
     lab.onHeal(async () => {
-      const holdersGone = letHoldersGo();
+      const holdersGone = holders.stop();
       // Corrects only the speed of the clocks, not their time. A correction of the time would make the clocks jump.
       await contenders.setClockRate(1);
       await holdersGone;
     });
     return {
       what:
-        `the clocks of all clients ran at ${rate} times the normal speed. To expose the drift, each client held its ` +
-        'lock until the end of its lease',
+        `the clocks of ${whose} ran at ${rate} times the normal speed. To expose the drift, each of these clients ` +
+        'held its lock until the end of its lease',
       atMs,
       async probe() {
         if (rate === 1) return 'the clocks did not change, because rate=1 is the normal speed';
         const plannedMs = (lab.nowMs() - atMs) * (rate - 1);
-        const aheadMs = (await contenders.setClockRate(rate)) - startAheadMs;
+        const aheadMs = (await contenders.setClockRate(rate, sparedWorker)) - startAheadMs;
         return aheadMs / plannedMs > minShare
-          ? null
+          ? holders.whyMissed()
           : `the clocks should have drifted by ${Math.round(plannedMs)} ms, but drifted by ${Math.round(aheadMs)} ms`;
       },
     };

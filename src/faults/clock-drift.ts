@@ -46,6 +46,7 @@ export default {
   },
   backends: ['redis'],
   scorecard: {
+    options: { duration: '5s' },
     predictions: [
       { locks: ['never-expires'], outcome: 'held', why: 'The lock has no lease, so the clock does not matter.' },
       { outcome: 'BROKEN', why: 'Leases expire on the servers 10 % earlier than their holders expect.' },
@@ -56,9 +57,9 @@ export default {
     const { targets } = lab;
     const atMs = lab.nowMs();
     for (const server of targets) server.setClock({ stepMs: 0, rate });
-    const letHoldersGo = keepHoldersInside(lab, lab.ttlMs);
+    const holders = keepHoldersInside(lab, lab.ttlMs);
     lab.onHeal(async () => {
-      const holdersGone = letHoldersGo();
+      const holdersGone = holders.stop();
       // Corrects only the speed of the clock, not its time. A correction of the time would make the clock jump, which
       // is a different fault.
       for (const server of targets) server.setClock({ stepMs: await server.clockAheadMs(), rate: 1 });
@@ -73,7 +74,7 @@ export default {
         if (rate === 1) return 'the clocks did not change, because rate=1 is the normal speed';
         const plannedMs = (lab.nowMs() - atMs) * (rate - 1);
         const ahead = await Promise.all(targets.map((server) => measureAheadMs(lab, server)));
-        if (ahead.every((ms) => ms / plannedMs > minShare)) return null;
+        if (ahead.every((ms) => ms / plannedMs > minShare)) return holders.whyMissed();
         const measured = ahead.map((ms) => Math.round(ms)).join(', ');
         return `the clocks should have drifted by ${Math.round(plannedMs)} ms, but drifted by ${measured} ms`;
       },

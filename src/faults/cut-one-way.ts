@@ -48,7 +48,9 @@ async function cutWithSentinels(lab: FaultLab, cut: Cut, what: string): Promise<
   });
   const promotionAfter = await watchPromotion(lab);
   const losesData = cut.replies === 'hold';
-  const { atMs, holder } = losesData ? await cutOffReplicas(lab, cut) : await cutConfirmations(lab, cut);
+  const { atMs, holder } = losesData
+    ? await cutOffReplicas(lab, lab.servers.slice(1), cut)
+    : await cutConfirmations(lab, cut);
   const held =
     holder === null ? 'during the fault, no client acquired a lock' : `during the fault, ${describeHolder(holder)}`;
   const promotion = await promotionAfter();

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { FaultEvent, FaultLab } from '../contract/index.js';
+import type { FaultEvent, FaultLab, LinkState } from '../contract/index.js';
 import cut from './cut.js';
 
 /** Plans to cut off worker 1, while a client of the worker `holder` acquires the lock. Returns what happened, in order. */
@@ -9,7 +9,8 @@ async function cutOneWorker(event: FaultEvent | null, holder: number | null): Pr
   const link = () => ({
     name: `worker ${affected} to primary`,
     touched: () => Promise.resolve(1),
-    set: () => Promise.resolve(steps.push('cut')),
+    set: ({ requests, replies }: LinkState) =>
+      Promise.resolve(steps.push(requests === 'hold' && replies === 'hold' ? 'cut' : 'cut in one direction')),
   });
   const nextHolder = (): unknown => {
     if (holder === null) return null;

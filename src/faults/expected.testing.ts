@@ -14,11 +14,39 @@ export function missing({ needs }: Case): string {
 /** Faults that are also tested with the client library ioredis, because ioredis reconnects in its own way. */
 const alsoOnLibraries: readonly string[] = ['freeze', 'reset', 'restart'];
 
+/** The usual case of these faults takes a few seconds, and needs only Redis. It runs in `npm test`. */
+export const quickFaults = {
+  servers: ['kill', 'freeze', 'restart-empty', 'delayed-restart', 'flushall', 'script-flush', 'evict', 'failover'],
+  others: [
+    'crash-holder',
+    'pause-holder',
+    'pause-before-write',
+    'pause-acquire',
+    'cut',
+    'reset',
+    'delay',
+    'promote-lagging',
+    'sentinel-failover',
+  ],
+} as const;
+
+export function usualCaseOf(fault: string): Case {
+  const cases = expectedCases[fault].filter(({ long }) => long !== true);
+  return cases.find(({ fails }) => fails.some((check) => check !== null)) ?? cases[0];
+}
+
+/** Returns the cases of a fault that `npm test` does not run. */
+export function furtherCasesOf(fault: string): readonly (readonly [Case, ClientName | null])[] {
+  const isQuick = Object.values(quickFaults)
+    .flat()
+    .some((name) => name === fault);
+  const all = expectedCases[fault].flatMap((one) => clientsUnder(fault, one).map((client) => [one, client] as const));
+  return all.filter(([one, client]) => !isQuick || tagsOf(fault, one, client).length > 0);
+}
+
 /** CI runs one case of each fault, if possible one that breaks a lock. */
 export function tagsOf(fault: string, one: Case, client: ClientName | null): string[] {
-  const cases = expectedCases[fault].filter(({ long }) => long !== true);
-  const usual = cases.find(({ fails }) => fails.some((check) => check !== null)) ?? cases[0];
-  return one === usual && client !== 'ioredis' ? [] : ['long'];
+  return one === usualCaseOf(fault) && client !== 'ioredis' ? [] : ['long'];
 }
 
 /**
@@ -236,7 +264,7 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     },
     {
       says: 'does not break Redlock if the clocks drift by less than 1 %',
-      plan: { strategy: 'redlock', fault: 'clock-drift@50ms,rate=1.005', retry: 'uniform:1ms-5ms', duration: '1500ms' },
+      plan: { strategy: 'redlock', fault: 'clock-drift@50ms,rate=1.005', ...showsDrift },
       fails: [null],
     },
   ],
@@ -434,6 +462,29 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
       },
     },
     {
+      says: 'breaks WAIT 1, because the replica that confirmed the lock is not the one that Sentinel promotes',
+      plan: {
+        strategy: 'failover-sentinel@waitReplicas=1',
+        fault: 'sentinel-failover@100ms',
+        ttl: '12s',
+        ...untilPromoted,
+      },
+      fails: [exclusion],
+      also: ([{ faults }]) => expect(faults[0].lost).toEqual(['replica 1']),
+    },
+    {
+      says: 'breaks a lock across zones, where clients and replicas reach the primary through the same address',
+      long: true,
+      plan: {
+        strategy: 'failover-sentinel',
+        zones: '1ms,2ms,3ms',
+        fault: 'sentinel-failover@100ms',
+        ttl: '12s',
+        duration: '10s',
+      },
+      fails: [exclusion],
+    },
+    {
       says: 'does not break a lock that the promoted replica knows, if an operator starts the failover',
       long: true,
       // The lease (`ttl`) is longer than the failover. Otherwise the lease would end before a second client could ask
@@ -455,6 +506,17 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
       plan: { strategy: 'failover-sentinel', fault: 'split-brain@100ms+500ms', think: '100ms', ...untilPromoted },
       fails: [exclusion],
     },
+    ...['failover', 'failover-sentinel'].map((lock) => ({
+      says: `breaks WAIT 1 on ${lock} if one of three replicas stays with the old primary`,
+      plan: {
+        strategy: `${lock}@waitReplicas=1`,
+        replicas: '3',
+        fault: 'split-brain@100ms+500ms',
+        think: '100ms',
+        duration: '6s',
+      },
+      fails: [exclusion],
+    })),
   ],
   'cut-one-way': [
     {
@@ -509,13 +571,13 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
     {
       says: 'does not break Redlock if the clocks are less than 1 % too slow',
       long: true,
-      plan: {
-        strategy: 'redlock',
-        fault: 'client-clock-drift@50ms,rate=0.995',
-        retry: 'uniform:1ms-5ms',
-        duration: '1500ms',
-      },
+      plan: { strategy: 'redlock', fault: 'client-clock-drift@50ms,rate=0.995', ...showsDrift },
       fails: [null],
+    },
+    {
+      says: 'breaks a lock whose waiters sleep until the lease expires',
+      plan: { strategy: 'single-notify', fault: 'client-clock-drift@50ms', ...showsDrift, workers: 2 },
+      fails: [exclusion],
     },
   ],
   'slow-fsync': [

@@ -4,7 +4,7 @@
  */
 import type { Fault } from '../contract/index.js';
 import { promoteCutOffReplica } from './shared/postgres-promotion.js';
-import { losesLock, noticesFailover } from './shared/predictions.js';
+import { losesLock, noticesFailover, waitsForAll } from './shared/predictions.js';
 import { anyReplica, cutOff, describeCutOff, refusePromotion, promote } from './shared/promotion.js';
 
 export default {
@@ -13,7 +13,9 @@ export default {
   hits: 'replication',
   defaultTarget: 'primary',
   options: {},
-  scorecard: { predictions: [noticesFailover, ...losesLock('The lock was never replicated to the new primary.')] },
+  scorecard: {
+    predictions: [noticesFailover, waitsForAll, ...losesLock('The lock was never replicated to the new primary.')],
+  },
   needs: { ownServers: true, relay: true, replicationRelay: true },
   refuses: refusePromotion,
   async strike(lab) {

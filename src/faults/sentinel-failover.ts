@@ -6,12 +6,13 @@
 import type { AffectedContender, Fault, FaultLab, FaultServer } from '../contract/index.js';
 import { describeHolder, keepHolderInside } from './shared/held-lock.js';
 import { contentOf, hasLostLease, leaseKeysOn } from './shared/lease-keys.js';
-import { losesLock } from './shared/predictions.js';
+import { losesLock, waitsForAll } from './shared/predictions.js';
 import { describeCutOff } from './shared/promotion.js';
 import {
   cutOffReplicas,
   demoteOldPrimary,
   masterNameOf,
+  preferForPromotion,
   describePromotion,
   failoverDefaults,
   stepsOf,
@@ -28,7 +29,7 @@ interface Failure {
   readonly what: string;
   readonly holder: AffectedContender | null;
   readonly held: string;
-  /** The keys in which the primary stored the holder's lease. Missing if the replicas are known to lack them. */
+  /** The keys in which the primary stored the holder's lease. Missing if the first replica is known to lack them. */
   readonly keys?: readonly string[];
 }
 
@@ -47,18 +48,19 @@ async function breakPrimary(lab: FaultLab, how: SentinelFailoverOptions['how']):
   return { atMs, what: `lockbench ran SENTINEL FAILOVER on ${sentinel!.name}`, holder, held, keys };
 }
 
-/** Kills the primary before its newest writes have reached a replica, so that these writes are lost. */
+/** Kills the primary before its newest writes have reached the replica that Sentinel prefers. The others have them. */
 async function killLagging(lab: FaultLab): Promise<Failure> {
   const [primary, replica] = lab.servers;
   const link = lab.replicationLink(replica!);
   lab.onHeal(() => link.set({ requests: 'pass', replies: 'pass' }));
-  const lag = await cutOffReplicas(lab);
+  await preferForPromotion(lab, replica!);
+  const lag = await cutOffReplicas(lab, [replica!]);
   const { holder } = lag;
   const atMs = lab.nowMs();
   await primary!.kill();
   await link.reset();
   await link.set({ requests: 'pass', replies: 'pass' });
-  const held = describeCutOff(lag, 'the replicas');
+  const held = describeCutOff(lag, replica!.name);
   return { atMs, what: 'lockbench killed the primary', holder, held };
 }
 
@@ -74,7 +76,7 @@ async function hasLostGrants(lab: FaultLab, promoted: FaultServer): Promise<bool
 async function isLost(lab: FaultLab, { holder, keys }: Failure, how: string, promoted: FaultServer): Promise<boolean> {
   if (how === 'command' && (await hasLostGrants(lab, promoted))) return true;
   if (holder === null) return false;
-  if (keys === undefined) return true;
+  if (keys === undefined) return promoted === lab.servers[1];
   const isOver = holder.validUntilMs !== null && lab.nowMs() >= holder.validUntilMs;
   return !isOver && (await hasLostLease(promoted, keys));
 }
@@ -103,14 +105,14 @@ export default {
       kind: 'choice',
       default: 'lagging',
       choices: ['lagging', 'kill', 'command'],
-      help: 'how the failover starts. lagging: kill the primary before a replica stores the newest lock; kill: kill the primary at any time; command: run SENTINEL FAILOVER',
+      help: 'how the failover starts. lagging: kill the primary before the replica that Sentinel prefers stores the newest lock; kill: kill the primary at any time; command: run SENTINEL FAILOVER',
     },
   },
   scorecard: {
     // The lock must be free when the fault disconnects the replicas. The long think time ensures this, even on a busy
     // machine.
     options: { contenders: 1, think: '80ms' },
-    predictions: losesLock('The lock was never replicated to the new primary.'),
+    predictions: [waitsForAll, ...losesLock('The lock was never replicated to the new primary.')],
   },
   needs: { ownServers: true, relay: true, replicationRelay: true },
   defaults: failoverDefaults,
@@ -136,7 +138,9 @@ export default {
     const tooLate = whyTooLate(failure, promotion.toldMs);
     // An expired lease matters only in the mode `lagging`. In the other modes, the fault is still useful, because it
     // shows how long the lock is unavailable.
-    const whyNoEffect = how === 'lagging' ? tooLate : null;
+    const wrongReplica =
+      promoted === lab.servers[1] ? null : `the sentinels promoted ${promoted.name}, which did not lag`;
+    const whyNoEffect = how === 'lagging' ? (wrongReplica ?? tooLate) : null;
     const holder = how === 'lagging' ? failure.holder : null;
     return {
       what: [what, describePromotion(promotion, failure.atMs), ...(tooLate === null ? [] : [tooLate])].join('; '),

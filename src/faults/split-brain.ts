@@ -1,15 +1,19 @@
 /**
  * A network partition separates the old primary and one client from all other servers. Sentinel then promotes a second
- * primary, and both primaries grant the lock. Source: Redis documentation, "High availability with Redis Sentinel",
+ * primary, and both primaries grant the lock. With three replicas or more, some stay with the old primary, so that
+ * `WAIT 1` succeeds on both sides. Source: Redis documentation, "High availability with Redis Sentinel",
  * "Example 2: basic setup with three boxes".
  */
-import type { Fault, FaultLab, FaultServer, InjectedFault } from '../contract/index.js';
-import { failoverTimerMs } from '../rules/failover-runs.js';
-import { keepHolderInside, names } from './shared/held-lock.js';
+import type { AffectedContender, Fault, FaultLab, FaultServer, InjectedFault } from '../contract/index.js';
+import { failoverTimerMs, replicasOnOldSide } from '../rules/failover-runs.js';
+import { keepHolderInside } from './shared/held-lock.js';
+import { nobodyOnNewPrimary } from './shared/completed-fault.js';
+import { inWords } from '../base/words.js';
 import {
   demoteOldPrimary,
   describePromotion,
   failoverDefaults,
+  hideFromSentinels,
   stepsOf,
   watchPromotion,
   type Promotion,
@@ -23,12 +27,12 @@ interface SplitBrainOptions {
   readonly maxLag: number;
 }
 
+const isolationText = (client: string, staying: readonly FaultServer[] = []): string =>
+  `lockbench isolated ${inWords(['the primary', ...staying.map(({ name }) => name), client])}: they could reach only each other`;
+
 /** The commands with which a client can request a lock, for each type of key. */
 const lockCommands =
   /^cmdstat_(?:[hm]?set(?:nx)?|getset|h?incr(?:by)?|[sz]add|[lr]push|eval|evalsha|fcall):.*?calls=(\d+).*?rejected_calls=(\d+)/gm;
-
-const isolationText = (client: string): string =>
-  `lockbench isolated the primary and ${client}: they could reach only each other`;
 
 async function countLockCommands(server: FaultServer): Promise<number> {
   const stats = String(await server.call('INFO', 'commandstats'));
@@ -72,8 +76,8 @@ async function beginPartition(lab: FaultLab): Promise<string> {
 }
 
 /** Promotes a replica after the timer of a hosted address. Only the isolated worker keeps its old connections. */
-async function moveAddress(lab: FaultLab): Promise<Promotion> {
-  const [primary, server, ...others] = lab.servers;
+async function moveAddress(lab: FaultLab, staying: readonly FaultServer[] = []): Promise<Promotion> {
+  const [primary, server, ...others] = lab.servers.filter((one) => !staying.includes(one));
   await lab.sleep(failoverTimerMs(lab.topology));
   const isRedis = lab.backend === 'redis';
   await (isRedis ? server.call('REPLICAOF', 'NO', 'ONE') : promotePostgres(server));
@@ -88,6 +92,18 @@ async function moveAddress(lab: FaultLab): Promise<Promotion> {
   return { server, writableMs, toldMs: lab.nowMs(), isHosted: true };
 }
 
+/** Returns the next client that acquires a lock on the new primary, and makes it keep the lock. Null after a timeout. */
+async function holderOnNewSide(lab: FaultLab, isolated: string): Promise<AffectedContender | null> {
+  // The new primary can have a key whose release it never received.
+  const untilMs = lab.nowMs() + lab.ttlMs + lab.eventTimeoutMs;
+  while (lab.nowMs() < untilMs && !lab.hasEnded()) {
+    const holder = await keepHolderInside(lab, untilMs - lab.nowMs());
+    if (holder === null || `worker ${holder.worker}` !== isolated) return holder;
+    holder.letGo();
+  }
+  return null;
+}
+
 async function splitPostgres(lab: FaultLab, { minReplicas }: SplitBrainOptions): Promise<InjectedFault> {
   const [primary] = lab.servers;
   if (minReplicas > 0) {
@@ -95,15 +111,16 @@ async function splitPostgres(lab: FaultLab, { minReplicas }: SplitBrainOptions):
     await waitAtCommitsFor(primary, lab.topology.replicas);
   }
   const atMs = lab.nowMs();
-  const what = isolationText(await beginPartition(lab));
+  const client = await beginPartition(lab);
+  const what = isolationText(client);
   const promotion = await moveAddress(lab);
-  const holder = await keepHolderInside(lab);
+  const holder = await holderOnNewSide(lab, client);
   return {
     what: `${what}; ${describePromotion(promotion, atMs)}`,
     atMs,
-    steps: [{ atMs, what, server: primary }, ...stepsOf(promotion)],
+    steps: [{ atMs, what }, ...stepsOf(promotion)],
     lost: [primary],
-    probe: () => Promise.resolve(holder === null ? 'no client acquired a lock after the promotion' : null),
+    probe: () => Promise.resolve(holder === null ? nobodyOnNewPrimary : null),
   };
 }
 
@@ -111,7 +128,7 @@ export default {
   name: 'split-brain',
   help:
     'partitions one worker and the primary (or a minority with the leader) from all other servers and workers. A ' +
-    'replica then becomes a second primary',
+    'replica then becomes a second primary. With 3 Redis replicas or more, a minority of them stays with the primary',
   hits: 'replication',
   defaultTarget: 'primary',
   clients: 'one',
@@ -139,6 +156,11 @@ export default {
         outcome: 'held',
         why: 'Only one side of the partition has a majority of the servers.',
       },
+      {
+        locks: ['waits-for-majority'],
+        outcome: 'held',
+        why: 'The old primary has too few replicas to confirm an acquire.',
+      },
       { outcome: 'BROKEN', why: 'There are two primaries at the same time, and clients can acquire the lock on both.' },
     ],
   },
@@ -154,34 +176,38 @@ export default {
     const [primary] = lab.servers;
     let promoted: FaultServer | null = null;
     await requireReplicas(lab, options);
+    const staying = lab.servers.slice(lab.servers.length - replicasOnOldSide(lab.topology));
     lab.onHeal(async () => {
-      if (promoted !== null) await demoteOldPrimary(lab, promoted);
+      if (promoted === null) return;
+      for (const replica of staying) await lab.follow(replica, promoted);
+      await demoteOldPrimary(lab, promoted);
     });
-    const promotionAfter = lab.sentinels.length > 0 ? await watchPromotion(lab) : () => moveAddress(lab);
+    for (const replica of staying) {
+      if (lab.sentinels.length > 0) await hideFromSentinels(lab, replica);
+      await lab.bypassProxy(replica);
+    }
+    const promotionAfter = lab.sentinels.length > 0 ? await watchPromotion(lab) : () => moveAddress(lab, staying);
     const atMs = lab.nowMs();
     const client = await beginPartition(lab);
     const promotion = await promotionAfter();
-    const what = isolationText(client);
+    const what = isolationText(client, staying);
     if (promotion === null)
       return { what, atMs, probe: () => Promise.resolve('the sentinels did not promote a replica') };
 
     promoted = promotion.server;
-    const sides = [primary!, promoted];
-    const before = await Promise.all(sides.map(countLockCommands));
-    const holder = await keepHolderInside(lab);
+    const before = await countLockCommands(primary!);
+    const holder = await holderOnNewSide(lab, client);
     const held =
-      holder === null
-        ? 'after that, no client acquired a lock'
-        : `after that, client ${holder.name} acquired the lock on key ${holder.key}`;
+      holder === null ? nobodyOnNewPrimary : `after that, client ${holder.name} acquired the lock on key ${holder.key}`;
     return {
       what: `${what}; ${describePromotion(promotion, atMs)}; ${held}`,
       atMs,
-      steps: [{ atMs, what, server: primary }, ...stepsOf(promotion)],
+      steps: [{ atMs, what }, ...stepsOf(promotion)],
       lost: [primary!],
       async probe() {
-        const after = await Promise.all(sides.map(countLockCommands));
-        const silent = sides.find((_, i) => after[i]! <= before[i]!);
-        return silent === undefined ? null : `no client requested a lock from ${names([silent])} after the promotion`;
+        if (holder === null) return nobodyOnNewPrimary;
+        const wasAsked = (await countLockCommands(primary!)) > before;
+        return wasAsked ? null : 'no client requested a lock from the primary after the promotion';
       },
     };
   },

@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import {
   LockbenchError,
   type Addresses,
-  type BackendName,
   type Fault,
   type LoadShape,
   type AdapterStrategy,
@@ -12,27 +11,18 @@ import {
   type Workload,
 } from '../contract/index.js';
 import { choosePlugins, listPlugins, type Named, type PluginKind } from '../user-code/plugins.js';
-import { backendOfModule } from './module-backend.js';
 import { parseFault, type ChosenFault } from './resolve-faults.js';
 import { Problems } from './problems.js';
 import { defaultValues, readOptions, type GivenOptions } from './read-options.js';
 import type { RawOptions } from './options.js';
-import { describeStrategyFile, type StrategyDescription } from './strategy-file.js';
-import { fileKey, isCommand, isPath, parseStrategies, revisionOf, type StrategyText } from './strategy-text.js';
+import { inspectFile, type OwnFile } from './inspect-file.js';
+import { fileKey, isCommand, isPath, parseStrategies } from './strategy-text.js';
 import { loadAppPart } from '../user-code/app-parts.js';
 import { isCallsFile } from '../user-code/calls-file.js';
 import { commandLine } from '../base/command-line.js';
 import { shellQuoted } from '../base/shell-text.js';
-import { backendOfVariables } from '../backends/registry.js';
 import type { TrafficFile } from '../rules/replay.js';
 import { readTrafficFile } from '../user-code/traffic/traffic-file.js';
-
-interface OwnFile extends Pick<StrategyPlan, 'revision'> {
-  readonly file: string;
-  readonly strategy: StrategyDescription;
-  /** The kind of server that the user's lock talks to, such as Redis. Missing if it is unknown or does not matter. */
-  readonly speaks?: BackendName | null;
-}
 
 /** The steps of planning that only application tests have. */
 export interface AppPlanning {
@@ -113,7 +103,7 @@ async function loadCatalogue(
   const texts = paths.filter(({ name }) => !callsFiles.has(name));
   for (const key of new Set(texts.map(fileKey))) {
     const same = texts.filter((text) => fileKey(text) === key);
-    files.set(key, await withServerUse(await withProtocol(await describe(same, options), options), same, options));
+    files.set(key, await inspectFile(same, options));
   }
   const [strategies, workloads, shapes, faults] = await Promise.all([
     plugins<AdapterStrategy>('strategy'),
@@ -142,61 +132,4 @@ export function refuseCalls(paths: readonly string[]): void {
       ? `To compare application tests: ${loadTest}`
       : `Run it with ${commandLine(`simulate ${shellQuoted(path)}`)}, or load-test it with ${loadTest}`,
   );
-}
-
-async function withProtocol(own: OwnFile, given: GivenOptions): Promise<OwnFile> {
-  const { env = [], envValues, backend } = given;
-  if (own.strategy.isModule !== true || backend !== undefined || backendOfVariables(env) === 'redis') return own;
-  const { lookAtLock } = await import('../verify/own-lock/first-look.js');
-  // Detects the lock's protocol by trying each likely server type. Each try passes the lock a URL of that type, because
-  // a Redis client would not connect to a PostgreSQL URL.
-  for (const guess of new Set([backendOfModule(given), 'redis'] as const)) {
-    const topology = { kind: 'single', nodes: 1, replicas: 0 } as const;
-    const { speaks } = await lookAtLock({
-      label: own.strategy.name,
-      file: own.file,
-      env,
-      envValues,
-      backend: guess,
-      topology,
-    });
-    if (speaks !== null) return { ...own, speaks };
-  }
-  return own;
-}
-
-async function withServerUse(own: OwnFile, texts: readonly StrategyText[], given: GivenOptions): Promise<OwnFile> {
-  const { file, strategy, speaks } = own;
-  const options = { ...given, ...parseOptions(Object.fromEntries(texts[0].settings)) };
-  const { env = [], envValues, topology } = options;
-  if (strategy.isModule !== true || backendOfModule(given, speaks) !== 'redis') return own;
-  if (given.topology !== undefined && given.topology !== 'single' && given.topology !== 'quorum') return own;
-  const nodes = options.nodes ?? (topology === 'quorum' ? defaultValues.nodes : 1);
-  const { spreadOf } = await import('../verify/own-lock/first-look.js');
-  const spread = await spreadOf({ label: strategy.name, file, env, envValues }, nodes);
-  return { ...own, strategy: { ...strategy, spread } };
-}
-
-/**
- * Loads the description of a user's lock file, from the work tree or from a git revision.
- * @param texts The entries of `--strategy` that name the same version of this file
- */
-async function describe(texts: readonly StrategyText[], given: GivenOptions): Promise<OwnFile> {
-  const path = texts[0].name;
-  const own = isCommand(path) ? path : resolve(path);
-  const name = revisionOf(texts[0]);
-  if (name === undefined) return { file: own, strategy: await describeStrategyFile({ path, file: own, texts, given }) };
-  const { checkOut, errorInCopy, fileIn } = await import('./revisions/checkout.js');
-  const checkout = await checkOut(dirname(own), name);
-  const file = await fileIn(checkout, own);
-  if (file === null)
-    throw new LockbenchError(
-      'BAD_ARGUMENT',
-      `the git revision ${name} has no file ${path}`,
-      'Choose a later revision.',
-    );
-  const strategy = await describeStrategyFile({ path, file, texts, given }).catch((error: unknown) => {
-    throw error instanceof LockbenchError ? errorInCopy(checkout, error) : error;
-  });
-  return { file, strategy, revision: { name, commit: checkout.commit, file: own } };
 }

@@ -52,11 +52,9 @@ export function describePlan(plan: Plan): string[] {
 
 function lockLines(plan: Plan): string[] {
   const areAdapters = plan.strategies.every(({ env, retry }) => env !== undefined && retry.onlyIfSingleAttempt);
-  const policies = plan.strategies.map(
-    ({ retry }) =>
-      formatRetry(retry) + (retry.onlyIfSingleAttempt && !areAdapters ? ' (unless the lock waits by itself)' : ''),
-  );
-  const retries = [...new Set(policies)].join(', ');
+  const policies = new Set(plan.strategies.map(({ retry }) => formatRetry(retry)));
+  const mayWaitItself = !areAdapters && plan.strategies.some(({ retry }) => retry.onlyIfSingleAttempt);
+  const retries = [...policies].join(', ') + (mayWaitItself ? ' (unless your lock waits by itself)' : '');
   const holder = plan.holder === 'naive' ? ', --holder naive (clients do not check their lease)' : '';
   const scope = areAdapters ? ', unless the lock has its own' : '';
   const options = `options${scope}: --ttl ${formatSettingMs(plan.ttlMs)}, --wait ${formatSettingMs(plan.waitMs)}, --retry ${retries}, --workload ${plan.workload}${holder}`;

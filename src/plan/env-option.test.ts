@@ -125,6 +125,18 @@ describe('a plan with --env NAME=value', { timeout: 30_000 }, () => {
     expect(describePlan(plan)).toContain('variables: RETRY_MS=20');
   });
 
+  it('names a retry policy once if an adapter and a built-in lock share it', async () => {
+    const adapter = fileOf('shared-retry.mjs', 'export const withLock = (key, ttlMs, job) => job();');
+    const optionsLine = async (strategy: string[]): Promise<string | undefined> => {
+      const raw = { strategy, ...(strategy.includes(adapter) && { env: 'REDIS_URL' }) };
+      return describePlan(resolvePlan(raw, await catalogueFor(raw, true), 1)).find((line) => line.includes('--retry'));
+    };
+    const retry = '--retry uniform:10ms-30ms';
+    expect(await optionsLine([adapter, 'single'])).toContain(`${retry} (unless your lock waits by itself), --workload`);
+    expect(await optionsLine([adapter])).toContain(`${retry}, --workload`);
+    expect(await optionsLine(['single', 'redlock'])).toContain(`${retry}, --workload`);
+  });
+
   it('gives the value to an application test, which keeps its default addresses', async () => {
     const raw = { strategy: fileOf('a.calls.mjs', ''), env: 'RETRY_MS=20' };
     const variables = { postgres: ['DATABASE_URL'], redis: ['REDIS_URL'] };

@@ -12,6 +12,7 @@ import { thresholdTimeMs, withUncontendedSamples } from './threshold-time.js';
 import type { GivenOptions } from './read-options.js';
 import { zonesThinkMs } from '../rules/zones.js';
 import { subjectOf } from '../rules/subject.js';
+import { mayTakeTurns, sweepTurns, takesTurns } from '../rules/sweep-turns.js';
 
 export type Settings = Omit<Plan, 'measurements' | 'generations'>;
 type Measured = Pick<Plan, 'measurements' | 'generations'>;
@@ -81,6 +82,22 @@ function withPhases(plan: Settings, given: GivenOptions): Plan {
     return given.warmup === undefined ? { ...zoned, steadyLimitMs: steadyLimitOf(durationMs) } : zoned;
   }
   return given.warmup === undefined ? withUsualWarmup(whole, isDefault) : whole;
+}
+
+/** Divides the contended phase of a sweep's point into turns, if it is long enough. Other phases follow the last turn. */
+export function inSweepTurns(plan: Plan): Plan {
+  const main = plan.measurements.find(({ name }) => name === 'hot' || name === 'chosen');
+  if (main === undefined || !mayTakeTurns(plan) || takesTurns(plan)) return plan;
+  const windowMs = (main.windowMs * main.windows * main.generations) / sweepTurns;
+  if (windowMs < hotWindowMs(plan)) return plan;
+  const inTurns = { ...main, windows: 1, generations: sweepTurns, windowMs };
+  const isWarmAlready = plan.steadyLimitMs !== undefined && plan.zonesMs === undefined;
+  return {
+    ...plan,
+    generations: sweepTurns,
+    measurements: plan.measurements.map((one) => (one === main ? inTurns : one)),
+    ...(isWarmAlready && { warmupMs: shortWarmupMs }),
+  };
 }
 
 /** Replaces the turns under contention with one long round. The other phases keep their length. */

@@ -749,7 +749,7 @@ export const otherOptions: Readonly<Record<string, Option>> = group('Run and out
     commands: ['run', 'simulate'],
     byCommand: {
       run: {
-        help: '0 tests your lock only with the base cases before it is measured, and injects no faults into them',
+        help: '0 shortens the search for bugs before the benchmark: it runs only the test cases without faults',
         defaultText: 'the whole search for bugs',
       },
       simulate: { help: 'run exactly this many test cases, starting with those most likely to find a bug' },

@@ -38,6 +38,14 @@ export function needsAllReplicas({ options, topology }: Pick<StrategyPlan, 'opti
   return topology.replicas > 0 && (waitReplicas === 'all' || Number(waitReplicas) >= topology.replicas);
 }
 
+/** Returns how many replicas a network partition leaves with the old primary. The other side keeps more of them. */
+export const replicasOnOldSide = ({ replicas }: Topology): number => Math.max(0, Math.floor((replicas - 1) / 2));
+
+/** Returns whether an acquire needs more replicas than a network partition leaves with the old primary. */
+export function needsReplicasOfNewSide(lock: Pick<StrategyPlan, 'options' | 'topology'>): boolean {
+  return needsAllReplicas(lock) || Number(lock.options['waitReplicas']) > replicasOnOldSide(lock.topology);
+}
+
 export function hasPlannedSwitch({ backend, topology }: Pick<StrategyPlan, 'backend' | 'topology'>): boolean {
   return backend === 'redis' && topology.replicas > 0;
 }

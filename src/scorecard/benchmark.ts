@@ -54,7 +54,7 @@ export interface BenchmarkResult {
   readonly code?: string;
 }
 
-type Options = Omit<LoadOptions, 'load'> & { readonly zones?: readonly string[] };
+type Options = Omit<LoadOptions, 'load'>;
 
 interface Shipped extends Pick<BenchmarkResult, 'code'> {
   readonly lock: StrategyPlan;
@@ -68,9 +68,13 @@ export function loadOfBenchmark(plan: Plan): BenchmarkLoad {
 }
 
 /** Returns the generated lock with the servers of a row, if it has one and sets no other option. Otherwise the lock itself. */
-export async function shippedAs(strategy: string, waitMs: number, options: Options): Promise<Shipped> {
+export async function shippedAs(
+  strategy: string,
+  { waitMs, zonesMs }: Pick<Plan, 'waitMs' | 'zonesMs'>,
+  options: Options,
+): Promise<Shipped> {
   // The timeouts of a lock grow with the distances between its zones.
-  const { zones } = options;
+  const zones = zonesMs?.map((ms) => `${ms}ms`).join();
   const setUp = { ...setUpOf(options.resolve({ strategy }).strategies[0]), ...(zones && { zones }) };
   const { strategies, persistence } = options.resolve({ ...setUp, strategy });
   const [own] = strategies;
@@ -108,7 +112,10 @@ export function resultOfRun(
       ...(run.zones && { freeLockUs: run.freeLockUs }),
       failedShare: failedShare(run),
       thresholds: run.thresholds,
-      warnings: measurementWarnings(run).map((warning) => sentenceOf([warning])),
+      warnings: measurementWarnings(run)
+        // The scorecard has chosen the retry policy, and not the user.
+        .filter(({ code }) => code !== 'retry-ignored')
+        .map((warning) => sentenceOf([warning])),
       waiter: code === undefined ? retrier : 'generated',
     },
     ...(code !== undefined && { code }),
@@ -128,7 +135,7 @@ export async function benchmarkLocks(
   const shipped = new Map<string, Shipped>();
   const giveUp = (strategy: string, why: string) => results.set(strategy, { outcome: 'inconclusive', why });
   for (const strategy of strategies)
-    await shippedAs(strategy, plan.waitMs, options).then(
+    await shippedAs(strategy, plan, options).then(
       (one) => shipped.set(strategy, one),
       (error: unknown) => giveUp(strategy, reasonOf(error)),
     );

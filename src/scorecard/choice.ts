@@ -1,4 +1,4 @@
-/** Chooses the locks that a scorecard recommends. The rules are in README.md. */
+/** Chooses the locks that a scorecard recommends. The rules are in docs/scorecard-cells.md. */
 import type { LockFindingName } from '../contract/index.js';
 import { generatedLocks } from '../rules/lock-sources.js';
 import { isOpen, isSafe, type ScorecardCell } from './cell.js';

@@ -12,7 +12,8 @@ export type EventName =
   | 'server falls silent'
   | 'planned switch'
   | 'network splits'
-  | 'servers split';
+  | 'servers split'
+  | 'replica stays';
 
 /** Identifies a row of the tables. The rows that are not events show the result of a fault. */
 export type RowName =

@@ -205,6 +205,18 @@ export const events: readonly ScorecardEvent[] = [
     canHappen: () => true,
   },
   {
+    name: 'replica stays',
+    title: '3 replicas, 1 on its side',
+    brief: 'partition with 3 replicas',
+    text: 'The setup has three replicas, and one stays with the old primary. So WAIT 1 succeeds on both sides.',
+    tables: ['designs'],
+    isCondition: true,
+    ...byRun(
+      'replica stays',
+      (design) => !isOwn(design) && hasRedisReplicas(design) && { ...serverSplit, replicas: 3 },
+    ),
+  },
+  {
     name: 'server restarts',
     title: 'a primary restarts with data',
     brief: 'restart',

@@ -21,9 +21,10 @@ function exitCodeOfLoad({ rows, load, benchmark }: Scorecard): number {
   return isValid ? exitCodes.threshold : exitCodes.invalid;
 }
 
-/** @param hasOwn True if the first row is the lock that the user has named as the argument. */
-export function exitCodeOf(card: Scorecard, hasOwn: boolean): number {
+/** @param ownLock The lock that the user has named as the argument, if any. Its row is the first. */
+export function exitCodeOf(card: Scorecard, ownLock: string | undefined): number {
   const { rows } = card;
+  const hasOwn = ownLock !== undefined;
   if (rows.some(({ lockTest }) => bugsOf(lockTest).length > 0)) return exitCodes.violation;
   const [own] = rows;
   if (hasOwn && own.breaksWithoutFault !== undefined) return exitCodes.violation;

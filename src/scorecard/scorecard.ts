@@ -53,8 +53,6 @@ export interface ScorecardOptions extends Pick<LoadOptions, 'writeCode'> {
   readonly load: Load | null;
   /** The benchmark of recorded traffic, or of a load with thresholds. Default: none */
   readonly benchmark?: Plan | null;
-  /** The value of `--zones`, which applies only to `benchmark`. Default: none */
-  readonly zones?: readonly string[];
   /** The scorecard's own folder. Each run gets a folder inside it. */
   readonly out: string;
   /** Stores finished tests, so that an interrupted run can resume. */

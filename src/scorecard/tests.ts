@@ -14,7 +14,7 @@ import {
   type StrategyPlan,
 } from '../contract/index.js';
 import { setupWords } from '../verify/virtual-time/refusal.js';
-import { hasPlannedSwitch, isFailover } from '../rules/failover-runs.js';
+import { hasPlannedSwitch, isFailover, needsAllReplicas, needsReplicasOfNewSide } from '../rules/failover-runs.js';
 import { events, type EventRun } from './events.js';
 import { setUpOf, type RunOptions, type Resolve } from './set-up.js';
 import type { EventName } from './event-names.js';
@@ -107,11 +107,10 @@ export function testOf(
   given = optionsFor(fault, design),
 ): Test | null {
   const options = { ...setUpOf(design), ...withTimeForOwnLease(given, design) };
-  const isReplicated = isFailover(fault) && options['topology'] === 'replicated';
-  const traits = traitsOf(isReplicated ? { ...design, topology: { ...design.topology, kind: 'replicated' } } : design);
-  const prediction = fault.scorecard.predictions.find(({ locks }) => locks?.some((one) => traits.has(one)) ?? true);
   try {
     const plan = resolve({ warmup: '200ms', ...options, strategy });
+    const traits = traitsOf(design, plan.strategies[0], fault);
+    const prediction = fault.scorecard.predictions.find(({ locks }) => locks?.some((one) => traits.has(one)) ?? true);
     const lock = lockInCommand(strategy, plan.strategies[0]);
     return {
       strategy,
@@ -130,9 +129,16 @@ export function testOf(
   }
 }
 
-function traitsOf({ backend, topology, claims }: StrategyPlan): ReadonlySet<LockTrait> {
+/** @param tested The design on the servers of one test, which can add replicas. */
+function traitsOf(
+  { backend, topology, claims }: StrategyPlan,
+  tested: StrategyPlan,
+  fault: Fault,
+): ReadonlySet<LockTrait> {
   return new Set([
-    layoutOf({ topology, claims }),
+    layoutOf({ topology: isFailover(fault) ? tested.topology : topology, claims }),
+    ...(needsAllReplicas(tested) ? (['waits-for-all'] as const) : []),
+    ...(needsReplicasOfNewSide(tested) ? (['waits-for-majority'] as const) : []),
     // The predictions for PostgreSQL apply only to locks that depend on a session, such as advisory locks.
     ...(claims.needsNoSession === true ? [] : [backend]),
     ...(claims.fences === true ? (['fences'] as const) : []),

@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { afterAll, describe, expect, it } from 'vitest';
 import { eachCase, long } from '../base/cases.testing.js';
 import { bench, makeTempFolder, removeTempFolders, runFolders } from '../cli/testing.js';
@@ -131,7 +132,7 @@ describe('programs for the version d6527bca', () => {
     },
   );
 
-  it('can continue a scorecard, and keep its finished tests', async () => {
+  it('can continue a scorecard, and keep its finished tests unless their command has changed', async () => {
     const room = makeTempFolder();
     cpSync(join(root, 'test-data/released/d6527bca/results/scorecard'), join(room, 'results'), { recursive: true });
     const { code, out, err } = await bench('scorecard --full --strategy single --format json'.split(' '), { room })
@@ -141,6 +142,11 @@ describe('programs for the version d6527bca', () => {
     expect(lostCurrentFields(earlier, current)).toEqual([]);
     const measured = ({ rows }: Scorecard): unknown[] =>
       rows[0].cells.map(({ fault, outcome, outageMs, folder }) => ({ fault, outcome, outageMs, folder }));
-    expect(measured(current)).toEqual(expect.arrayContaining(measured(earlier)));
+    // That version ran the drift for a shorter time, in which an unsafe lock could pass. So its result must not be reused.
+    const repeated = measured(earlier).filter((cell) => !measured(current).some((one) => isDeepStrictEqual(one, cell)));
+    expect(repeated).toMatchObject([{ fault: 'client-clock-drift', outcome: 'BROKEN' }]);
+    expect(measured(current)).toContainEqual(
+      expect.objectContaining({ fault: 'client-clock-drift', outcome: 'BROKEN' }),
+    );
   });
 });

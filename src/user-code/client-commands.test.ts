@@ -10,7 +10,9 @@ afterAll(removeTempFolders);
 it('sees the queries of the CommonJS build that postgres.js 3 has', async () => {
   const file = join(makeTempFolder(), 'node_modules/postgres/cjs/src/query.js');
   mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, "exports.Query = class { strings = ['DELETE FROM a WHERE b = ', '']; args = [7]; handle() {} };");
+  // Like the real class, it has `then`. The hooks of other tests in this process see the query too, and wrap that method.
+  const members = "strings = ['DELETE FROM a WHERE b = ', '']; args = [7]; handle() {} then() {}";
+  writeFileSync(file, `exports.Query = class { ${members} };`);
   const { Query } = createRequire(file)(file) as { Query: new () => { handle(): void } };
   const seen: unknown[] = [];
   await onClientCommands(file, ({ backend, read, go }) => {

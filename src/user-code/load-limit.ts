@@ -9,6 +9,8 @@ const progressEveryMs = 3_000;
 
 /** The files whose progress is shown now. Several processes can load one file. */
 const loading = new Set<string>();
+/** A sweep plans each of its runs, but names its file once. */
+const inspected = new Set<string>();
 let onWait: (text: string) => void = () => {};
 
 export function loadLimitMs(): number {
@@ -23,6 +25,12 @@ export function loadLimitMs(): number {
 export function setLoading(limitMs: number | null, showWait: (text: string) => void): void {
   if (limitMs !== null) process.env[loadLimitVariable] = String(limitMs);
   onWait = showWait;
+}
+
+/** Says that a file is about to be loaded. This is the first output of a command, which can then be silent for seconds. */
+export function showInspection(path: string): void {
+  if (!inspected.has(path)) onWait(`inspecting ${path}`);
+  inspected.add(path);
 }
 
 /** Shows a "loading" message for the file `path` every 3 seconds, until `work` has finished. */

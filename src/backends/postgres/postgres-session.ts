@@ -126,7 +126,7 @@ export class PgSession implements SqlSession {
     return new Promise((resolve) => {
       const stopTimer = after(timeoutMs, () => {
         this.tally.failed('TIMEOUT');
-        const reason = `PostgreSQL did not reply within ${timeoutMs} ms`;
+        const reason = `PostgreSQL did not reply within ${Math.round(timeoutMs)} ms`;
         settle(failed('TIMEOUT', 'maybe-executed', reason));
         this.#lose(reason);
       });

@@ -16,7 +16,7 @@ import { fieldsOf } from './redis-facts.js';
 import { sentinelProgram } from './redis-process.js';
 import { startRedis } from './redis-process.testing.js';
 
-const manual = readFileSync(documentPath('servers.md'), 'utf8');
+const manual = readFileSync(documentPath('server-rules.md'), 'utf8');
 const rules = /^ACL SETUSER lockbench (.*)$/m.exec(manual)![1]!.split(' ');
 const login = { LOCKBENCH_REDIS_USERNAME: 'lockbench', LOCKBENCH_REDIS_PASSWORD: 'PASSWORD' };
 const builtIn = (await listPlugins<LockStrategy>('strategy')).filter(

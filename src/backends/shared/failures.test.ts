@@ -22,6 +22,10 @@ describe('failures', () => {
     },
   );
 
+  test('of a timeout give whole milliseconds, also for the rest of a deadline', () => {
+    expect(timeoutFailure(639.99657).message).toBe('the server did not reply within 640 ms');
+  });
+
   test('of a connection say whether the command was sent', () => {
     expect(downFailure('x')).toMatchObject({ code: 'DOWN', fate: 'not-executed' });
     expect(resetFailure('x')).toMatchObject({ code: 'RESET', fate: 'maybe-executed' });

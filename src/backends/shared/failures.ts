@@ -49,7 +49,11 @@ export function resetFailure(reason: string): Failure {
 }
 
 export function timeoutFailure(timeoutMs: number): Failure {
-  return { code: 'TIMEOUT', fate: 'maybe-executed', message: `the server did not reply within ${timeoutMs} ms` };
+  return {
+    code: 'TIMEOUT',
+    fate: 'maybe-executed',
+    message: `the server did not reply within ${Math.round(timeoutMs)} ms`,
+  };
 }
 
 /**

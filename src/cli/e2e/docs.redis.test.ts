@@ -69,7 +69,7 @@ const prepare: Readonly<Record<string, PrepareCommand>> = {
 /** Creates a folder with the files that the documents show. */
 function roomWithLocks(): string {
   const room = makeTempFolder();
-  const pages = ['own-lock', 'own-lock-postgres', 'full-strategy'].map((name) => textOf(`docs/${name}.md`)).join('');
+  const pages = ['own-lock', 'full-strategy'].map((name) => textOf(`docs/${name}.md`)).join('');
   for (const [, code, name] of pages.matchAll(/```js\n(\/\/ (\S+)[\s\S]*?)```/g))
     // Two versions of redlock are installed in this repository, so version 5 has another package name.
     writeFileSync(join(room, name), code.replace("'redlock'", "'redlock-v5'"));
@@ -80,6 +80,12 @@ function roomWithLocks(): string {
     textOf('docs/tutorials/account-lock.mjs').replace("'redlock'", "'redlock-v5'"),
   );
   writeFileSync(join(room, 'requests.csv'), 'time_ms,key,duration_ms\n0,acme,40\n20,acme,40\n');
+  writeFileSync(
+    join(room, 'app.log'),
+    [10, 90]
+      .map((ms) => `${JSON.stringify({ time: 1767268800000 + ms, key: 'acme', waitMs: 0, heldMs: 10 })}\n`)
+      .join(''),
+  );
   writeFileSync(join(room, 'schema.sql'), '');
   return room;
 }
@@ -169,8 +175,8 @@ describe('the documents', () => {
     await expect(text).toMatchFileSnapshot(join(root, 'docs/verdicts.md'));
   });
 
-  it('docs/sweeps.md lists all options that can have several values', () => {
-    const [, list] = /can have several values: ([^]*?)\.\n/.exec(textOf('docs/sweeps.md'))!;
+  it('docs/load-rules.md lists all options that can have several values', () => {
+    const [, list] = /can have several values: ([^]*?)\.\n/.exec(textOf('docs/load-rules.md'))!;
     const names = Object.keys(runOptions).filter((name) => runOptions[name].severalValues === 'commas');
     expect([...list.matchAll(/`--([\w-]+)`/g)].map(([, name]) => name).sort()).toEqual(names.sort());
   });
@@ -230,7 +236,10 @@ function optionsPage(): string {
       option.kind === 'boolean' || (defaultOf(option) === 'none' && option.kind !== 'choice')
         ? ''
         : ` Default: ${plain(defaultOf(option))}.`;
-    return `- \`--${name}${choices}\`: ${plain(option.help)}.${usual} _(${option.commands.join(', ')})_`;
+    const others = Object.entries(option.byCommand ?? {}).map(([command, { defaultText }]) =>
+      defaultText === undefined ? '' : ` Default of \`${command}\`: ${plain(defaultText)}.`,
+    );
+    return `- \`--${name}${choices}\`: ${plain(option.help)}.${usual}${others.join('')} _(${option.commands.join(', ')})_`;
   };
   return [
     '# Commands and options',

@@ -61,7 +61,7 @@ const faultGroups: Readonly<Record<Fault['hits'], string>> = {
 export function faultsPage(faults: readonly Fault[]): string {
   return [
     '# All faults',
-    'These are the faults of [`--fault`](faults.md#notation) in a benchmark. `simulate` has [its own](simulate-rules.md#faults). ' +
+    'These are the faults of [`--fault`](fault-rules.md#notation) in a benchmark. `simulate` has [its own](simulate-rules.md#faults). ' +
       'This page is generated from the data of `lockbench list faults`.',
     ...Object.entries(faultGroups).flatMap(([part, title]) => [
       `## ${title}`,

@@ -1,5 +1,5 @@
 // @module-tag long
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -43,6 +43,30 @@ describe('several values for an option', () => {
     const rowsOfOnePhase = ['1, 1s', '1, 2s', '2, 1s', '2, 2s'];
     expect(report).toContain('--contenders, --ttl');
     expect(report.match(/(?<=^ {2})\d, \ds(?= +[\d,.]+\/s)/gm), report).toEqual([...rowsOfOnePhase, ...rowsOfOnePhase]);
+  });
+
+  it('take turns, keep their finished rounds after an interruption, and then have three rounds each', async () => {
+    const room = makeTempFolder();
+    const args = '--strategy single --keys 1 -c 2,4 --duration 1500ms --warmup 100ms --format json'.split(' ');
+    const first = bench(args, { room });
+    await first.says('in turns');
+    await expect
+      .poll(() => globSync('results/*/*/history/*', { cwd: room }).length, { timeout: 30_000 })
+      .toBeGreaterThan(2);
+    first.kill('SIGINT');
+    const before = JSON.parse((await first.ended).out) as Sweep;
+    expect(before.runs.map(({ result, exitCode }) => [result?.partial, exitCode])).toEqual([
+      [true, null],
+      [true, null],
+    ]);
+
+    const { code, out, err } = await bench(args, { room }).ended;
+    expect(code, err).toBe(0);
+    const results = (JSON.parse(out) as Sweep).runs.map(({ result }) => result);
+    expect(results.map((result) => [result?.partial, result?.runs[0].repeats.length])).toEqual([
+      [false, 3],
+      [false, 3],
+    ]);
   });
 });
 

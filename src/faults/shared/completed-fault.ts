@@ -35,4 +35,8 @@ export interface CompletedFault {
   readonly kept?: AffectedHolder;
   /** Becomes `FaultRecord.whyUntested`, unless another client has got the lock of the holder `kept`. */
   readonly whyUntested?: string | null;
+  /** Time at which a replica without the lock took over. The fault has missed unless a client acquires after that. */
+  readonly promotedMs?: number;
 }
+
+export const nobodyOnNewPrimary = 'no client acquired a lock on the new primary';

@@ -209,11 +209,20 @@ function newFaultRun(
       const { host, port } = serverLinks.addressForPeers(leader.index);
       await replica.call('REPLICAOF', host, port);
     },
+    async bypassProxy(replica) {
+      const [{ host, port }] = servers.endpoints;
+      // In zones, a replica connects from a loopback address of its own, which Redis takes for another machine.
+      if (plan.zonesMs !== undefined) await controls[0].call('CONFIG', 'SET', 'protected-mode', 'no');
+      await replica.call('REPLICAOF', host, port);
+      const isFollowing = async () => String(await replica.call('INFO', 'replication')).includes('link_status:up');
+      while (!ending.cancelled && !(await isFollowing())) await delay(pollMs);
+    },
     peerLinks: (server) => serverLinks.peerLinks(server.index),
     replicationLink: (replica: FaultServer) => requireLink(serverLinks.replicationLink(replica.index)),
     chooseWorker(worker) {
       if (workers.length === 1) workers = [worker];
     },
+    workerCount: plan.workers,
     contenders: { ...contenders, affectAt: catchOne },
     attempts,
     isHeld,

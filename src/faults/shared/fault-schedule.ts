@@ -148,7 +148,13 @@ export class FaultSchedule {
       };
       const limits = { claims: lab.claims, ttlMs: lab.ttlMs, retryMaxMs: longestSleepMs(this.world.strategy), closeMs };
       const stalls = record.effective ? await this.#stallsOf(record, strike, plan, openMs) : { record };
-      return { ...stalls, preparationStartMs, whyUntested: whyTooLateToAsk(strike, limits) };
+      const lostInFailover = lab.topology.replicas > 0 && record.lost.length > 0 ? strike.takeover : undefined;
+      return {
+        ...stalls,
+        preparationStartMs,
+        whyUntested: whyTooLateToAsk(strike, limits),
+        ...(lostInFailover && { promotedMs: lostInFailover.backMs - openMs }),
+      };
     } catch (error) {
       const whyNoEffect = failedBecause(whyMissed(error, { ...this.world.plan, neededMs }) ?? errorText(error));
       const whyNotHealed = await undo.run();

@@ -81,27 +81,37 @@ const wholeLeaseShare = 0.999;
 const catchLimitMs = 500;
 const retryMs = 20;
 
-/**
- * Forces each new lock holder to keep its lock until the lease ends, but for at most `mostMs`. Returns a function that
- * stops this behaviour.
- */
-export function keepHoldersInside({ contenders }: FaultLab, mostMs: number): () => Promise<void> {
+export interface KeptHolders {
+  /** Returns why the fault has not tested the lock, or null once a holder's lease has ended. Call it before `stop`. */
+  whyMissed(): string | null;
+  stop(): Promise<void>;
+}
+
+/** Forces each new lock holder outside `sparedWorker` to keep its lock until the lease ends, for at most `mostMs`. */
+export function keepHoldersInside({ contenders }: FaultLab, mostMs: number, sparedWorker?: number): KeptHolders {
   let over = false;
+  let hasKeptOne = false;
   let holder: AffectedContender | null = null;
   const action = { kind: 'keep-inside', share: wholeLeaseShare, mostMs } as const;
   const keepHolders = async (): Promise<void> => {
     while (!over) {
       holder = await contenders.affectAt('granted', 1, action, catchLimitMs);
       if (holder === null) await delay(retryMs);
-      else if (over) holder.letGo();
-      else await holder.over;
+      else if (over || holder.worker === sparedWorker) holder.letGo();
+      else {
+        await holder.over;
+        hasKeptOne = true;
+      }
     }
   };
   const keeping = keepHolders();
-  return () => {
-    over = true;
-    holder?.letGo();
-    return keeping;
+  return {
+    whyMissed: () => (hasKeptOne ? null : 'no client held the lock until the end of its lease during the drift'),
+    stop() {
+      over = true;
+      holder?.letGo();
+      return keeping;
+    },
   };
 }
 

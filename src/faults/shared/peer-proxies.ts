@@ -89,9 +89,10 @@ export class PeerProxies implements Peers {
     return this.#links.flatMap(({ from, to, link }) => (from === server || to === server ? link : []));
   }
 
-  /** Returns the proxies to the first server as one. Default of `caller`: all callers */
+  /** Returns the proxies to the first server as one. Default of `caller`: all servers, but no client */
   linkToFirst(caller?: number): FaultLink {
-    const links = this.#links.flatMap(({ from, to, link }) => (to === 0 && (caller ?? from) === from ? link : []));
+    const isCaller = (from: Caller): boolean => (caller === undefined ? from !== 'client' : from === caller);
+    const links = this.#links.flatMap(({ from, to, link }) => (to === 0 && isCaller(from) ? link : []));
     const each = async <T>(step: (link: FaultLink) => Promise<T>): Promise<T[]> => Promise.all(links.map(step));
     return {
       name: links[0].name,

@@ -20,3 +20,9 @@ export const noticesFailover: Prediction = {
   outcome: 'held',
   why: 'The holder notices that its connection is broken, before the replica takes over.',
 };
+
+export const waitsForAll: Prediction = {
+  locks: ['waits-for-all'],
+  outcome: 'held',
+  why: 'No client acquires a lock that the lagging replica has not confirmed.',
+};

@@ -31,6 +31,8 @@ export const failoverDefaults = { ttl: 5000 } as const;
 const maxCutMs = 250;
 const pauseMs = 150;
 const catchUpLimitMs = 8000;
+/** When Sentinel chooses a replica, it can rely on an INFO reply that is this old. */
+const infoAgeMs = 1100;
 
 export function refuseWithoutSentinels({ topology }: { readonly topology: Topology }): string | null {
   return topology.kind === 'sentinel'
@@ -39,21 +41,24 @@ export function refuseWithoutSentinels({ topology }: { readonly topology: Topolo
 }
 
 /**
- * Disconnects all replicas from the primary, and waits until a client gets a lock that no replica stores. Retries if a
- * replica still has the key of a previous holder.
+ * Disconnects replicas from the primary, and waits until a client gets a lock that none of them stores. Retries if one
+ * of them still has the key of a previous holder. The other replicas keep replicating.
  * @param cut The network directions to block. Default: both
  */
 export async function cutOffReplicas(
   lab: FaultLab,
+  replicas: readonly FaultServer[],
   cut: Partial<LinkState> = { requests: 'hold', replies: 'hold' },
 ): Promise<CutOff> {
-  const replicas = lab.servers.slice(1);
+  const spared = lab.servers.slice(1).filter((replica) => !replicas.includes(replica));
   const link = lab.replicationLink(replicas[0]!);
   const untilMs = lab.nowMs() + lab.eventTimeoutMs;
   let maxTried = 0;
   let rejected = 0;
   let finishing: AffectedContender | null = null;
   for (;;) {
+    // Before each attempt, because Sentinel points these replicas at the proxy again after a few seconds.
+    await Promise.all(spared.map((replica) => lab.bypassProxy(replica)));
     const atMs = lab.nowMs();
     await link.set(cut);
     const watch = watchGrants(lab, lab.servers[0]);
@@ -87,6 +92,27 @@ async function holderAtEndOfJob(lab: FaultLab, untilMs: number): Promise<Affecte
   const endMs = holder.atMs + (lab.jobMs < keptMs ? lab.jobMs : lab.jobMs - maxCutMs / 2);
   await Promise.race([holder.over, lab.sleep(endMs - lab.nowMs())]);
   return holder;
+}
+
+/** Changes a setting of a Redis server until the fault ends. */
+async function configure(lab: FaultLab, server: FaultServer, name: string, value: number): Promise<void> {
+  const [, before] = (await server.call('CONFIG', 'GET', name)) as readonly string[];
+  lab.onHeal(() => server.call('CONFIG', 'SET', name, before));
+  await server.call('CONFIG', 'SET', name, value);
+}
+
+/** Makes Sentinel promote this replica, even if another one has more data. */
+export async function preferForPromotion(lab: FaultLab, replica: FaultServer): Promise<void> {
+  await configure(lab, replica, 'replica-priority', 1);
+  await lab.sleep(Math.max(0, infoAgeMs - (lab.topology.timerMs ?? 0)));
+}
+
+/** Makes a replica unreachable for the sentinels, which connect to replicas without a proxy. */
+export async function hideFromSentinels(lab: FaultLab, replica: FaultServer): Promise<void> {
+  // A server that has reached its limit keeps its connections, but refuses new ones.
+  await configure(lab, replica, 'maxclients', 1);
+  const clients = String(await replica.call('CLIENT', 'LIST'));
+  for (const [, id] of clients.matchAll(/^id=(\d+) .*name=sentinel-/gm)) await replica.call('CLIENT', 'KILL', 'ID', id);
 }
 
 export interface Promotion {
@@ -133,7 +159,8 @@ export function describePromotion({ server, writableMs, toldMs, isHosted }: Prom
 }
 
 export function stepsOf({ server, writableMs, toldMs, isHosted }: Promotion): NonNullable<InjectedFault['steps']> {
-  if (isHosted) return [{ atMs: toldMs, what: `the managed endpoint moved to ${server.name}` }];
+  if (isHosted)
+    return [{ atMs: toldMs, what: `the managed endpoint moved to ${server.name}`, server, isPromoted: true }];
   return [
     { atMs: writableMs, what: `the sentinels promoted ${server.name}` },
     { atMs: toldMs, what: `the sentinels told clients that ${server.name} is the new primary` },

@@ -12,6 +12,7 @@ import {
   run,
   undecided,
   type RunChanges,
+  recordedReplay,
 } from '../../reports/benchmark/testing.js';
 import { callsLoad, lockFigures } from './call-figures.testing.js';
 import { metricNamed, metrics, valueOf, valueOrReason } from './metrics.js';
@@ -112,6 +113,11 @@ describe('the reason for a missing value', () => {
       'wait.p99',
       rare(600),
       'wait.p99 needs 1,000 samples, and this run has only 600. Use a --duration that is 2 times as long',
+    ],
+    [
+      'wait.p99',
+      { ...rare(600), replay: recordedReplay },
+      'wait.p99 needs 1,000 samples, and this run has only 600. Use a recording and a --duration that are 2 times as long',
     ],
     [
       'wait.p99',

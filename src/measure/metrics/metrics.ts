@@ -438,14 +438,15 @@ function figureOf(
   latency: string,
   statistic: (typeof statistics)[number],
   summary: LatencySummary,
-  { operations }: RunResult,
+  { operations, replay }: RunResult,
 ): number | string {
   if (summary.count === 0 && summary[statistic] === null) return `no ${latency} latency was measured`;
   const needed = neededSamples(`${latency}.${statistic}`);
   if (summary.count >= needed) return summary[statistic] ?? `${latency}.${statistic} was not recorded`;
   const factor = Math.ceil((safetyFactor * needed) / summary.count);
-  const longer =
-    operations === null ? `a --duration that is ${factor} times as long` : `--operations ${factor * operations}`;
+  // A replay never repeats a row.
+  const period = replay === undefined ? 'a --duration that is' : 'a recording and a --duration that are';
+  const longer = operations === null ? `${period} ${factor} times as long` : `--operations ${factor * operations}`;
   return (
     summary[statistic] ??
     `${latency}.${statistic} needs ${formatCount(needed)} samples, and this run has only ${formatCount(summary.count)}. Use ${longer}`

@@ -207,3 +207,14 @@ it.each([
   const { effective, whyUntested } = recovery.result();
   expect([effective, whyUntested]).toEqual([true, why]);
 });
+
+it.each([
+  { lastMs: 2490, why: 'no client acquired a lock on the new primary' },
+  { lastMs: 2510, why: undefined },
+])('a promotion at 2500 ms, with the last grant at $lastMs ms, is untested: $why', ({ lastMs, why }) => {
+  const fault = { record: faultOf('sentinel-failover', [], 2000, 2500), preparationStartMs: 1800, promotedMs: 2500 };
+  const recovery = new Recovery(fault, [originNs, originNs + 8000e6]);
+  const grant = { contender: 1, enter: lastMs, leave: lastMs + 5, validUntil: 9000 };
+  for (const block of historyOf([grant]).rows.blocks()) recovery.rows(block);
+  expect(recovery.result().whyUntested).toBe(why);
+});

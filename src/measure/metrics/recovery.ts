@@ -4,7 +4,13 @@
  * lock, the measurement begins after this forced wait.
  */
 import { rowFlags, type FaultRecord, type GrantRows } from '../../contract/index.js';
-import type { AffectedHolder, CompletedFault, FaultRecordBase, Flow } from '../../faults/shared/completed-fault.js';
+import {
+  nobodyOnNewPrimary,
+  type AffectedHolder,
+  type CompletedFault,
+  type FaultRecordBase,
+  type Flow,
+} from '../../faults/shared/completed-fault.js';
 
 /** The throughput has recovered when it reaches this share of the throughput before the fault. */
 const recoveredShare = 0.95;
@@ -33,18 +39,28 @@ export class Recovery {
   readonly #kept: TakeoverSearch | null;
   readonly #whyUntested: string | null;
   readonly #whyNoTakeover: string;
+  readonly #promotedMs: number;
   /** Throughput, measured from the start of the fault. */
   readonly #whole: Throughput;
   /** Throughput, measured from the end of a forced wait. In a forced wait, lockbench makes one client keep the lock. */
   readonly #afterHolder: Throughput;
 
   constructor(
-    { record, preparationStartMs, sleep, kept, whyUntested = null, whyNoTakeover }: CompletedFault,
+    {
+      record,
+      preparationStartMs,
+      sleep,
+      kept,
+      whyUntested = null,
+      whyNoTakeover,
+      promotedMs = -Infinity,
+    }: CompletedFault,
     windowNs: readonly [openNs: number, closeNs: number],
   ) {
     const startedMs = record.startedMs ?? Infinity;
     this.#record = record;
     this.#whyUntested = whyUntested;
+    this.#promotedMs = promotedMs;
     this.#whyNoTakeover = whyNoTakeover ?? 'no other client acquired the lock while its holder was stalled';
     this.#sleep = sleep === undefined ? null : new TakeoverSearch(sleep, windowNs[0]);
     this.#kept = kept === undefined ? null : new TakeoverSearch(kept, windowNs[0]);
@@ -69,8 +85,8 @@ export class Recovery {
   #withEffect(): FaultRecordBase {
     const record = this.#record;
     if (!record.effective) return record;
-    if (this.#whyUntested !== null && this.#kept?.hasOverlapped !== true)
-      return { ...record, whyUntested: this.#whyUntested };
+    const whyUntested = this.#whyUntested ?? (this.#whole.lastGrantMs < this.#promotedMs ? nobodyOnNewPrimary : null);
+    if (whyUntested !== null && this.#kept?.hasOverlapped !== true) return { ...record, whyUntested };
     if (this.#sleep === null || this.#sleep.isFound) return record;
     return { ...record, effective: false, whyNoEffect: this.#whyNoTakeover };
   }
@@ -105,6 +121,7 @@ class TakeoverSearch {
 }
 
 class Throughput {
+  lastGrantMs = -Infinity;
   readonly #closeMs: number;
   readonly #startedMs: number;
   /**
@@ -176,6 +193,7 @@ class Throughput {
   }
 
   #granted(ms: number): void {
+    this.lastGrantMs = ms;
     if (ms < this.preparationStartMs) {
       this.#gapBeforeMs = Math.max(this.#gapBeforeMs, ms - this.#lastBeforeMs);
       this.#lastBeforeMs = ms;

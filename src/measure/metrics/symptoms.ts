@@ -23,8 +23,8 @@ function trafficText(traffic: LastTraffic | undefined, call: LastCall): string {
   return `, and the last command was ${traffic.command} → ${traffic.reply}`;
 }
 
-function clientsText({ count, call, traffic }: StuckClients): string {
-  const who = count === null ? 'clients' : countOf(count, 'client');
+function clientsText({ count, call, traffic }: StuckClients, noun: string): string {
+  const who = count === null ? `${noun}s` : countOf(count, noun);
   const what = callText(call, count === 1);
   if (traffic?.kind !== 'none') return `${who} ${what}${trafficText(traffic, call)}`;
   const silence = `${traffic.isConnected ? '' : 'had no connection, '}had sent nothing to the servers for ${formatMs(traffic.ms)}`;
@@ -42,10 +42,13 @@ export function hungRequestOf({ request, faults, lockTest }: RunResult): Request
 }
 
 /** Returns one sentence for each finding, without a full stop. Empty if the lock made progress until the end. */
-export function lastActivityTexts({ lastActivity }: RunResult): readonly string[] {
+export function lastActivityTexts({ lastActivity, load }: RunResult): readonly string[] {
   if (lastActivity === undefined) return [];
   const { clients, leftWrite } = lastActivity;
-  const atEnd = `at the end, ${clients.slice(0, mostGroups).map(clientsText).join('; ')}`;
+  // In an open loop, each request that overlaps another one gets a client of its own.
+  const noun = load.targetHz === null ? 'client' : 'request';
+  const texts = clients.slice(0, mostGroups).map((group) => clientsText(group, noun));
+  const atEnd = `at the end, ${texts.join('; ')}`;
   if (leftWrite === undefined) return [atEnd];
   return [
     atEnd,

@@ -33,7 +33,7 @@ export async function runBenchmark(plan: Plan, options: BenchmarkOptions): Promi
       let { locks } = started;
       try {
         ({ locks, lockTests: records.lockTests } = await prepareLocks(run, started, records));
-        for await (const workerSet of workerSetsOf(run, started, locks)) {
+        for await (const workerSet of workerSetsOf(run, started, locks, options.nextTurn)) {
           records.addWarmups(await warmUp(workerSet));
           for await (const measured of measurePhases(workerSet, options)) records.addMeasured(measured);
         }

@@ -32,7 +32,7 @@ export function contenderFaults(workerPool: WorkerPool): (random: () => number) 
       return workers.length === 0 ? null : eventFaults.catch(workers, { event, nth, action }, eventTimeoutMs);
     },
     stepWallClock: (byMs) => eventFaults.changeClocks((id) => ({ kind: 'step-wall-clock', id, byMs })),
-    setClockRate: (rate) => eventFaults.changeClocks((id) => ({ kind: 'set-clock-rate', id, rate })),
+    setClockRate: (rate, spared) => eventFaults.changeClocks((id) => ({ kind: 'set-clock-rate', id, rate }), spared),
   });
 }
 
@@ -100,13 +100,14 @@ class EventFaults {
   }
 
   /**
-   * Asks all running workers to change their clocks. Returns the smallest clock change, in ms, that a worker measured.
+   * Asks all running workers except `sparedWorker` to change their clocks. Returns the smallest clock change, in ms,
+   * that a worker measured.
    */
-  async changeClocks(messageOf: (id: number) => ToWorker): Promise<number> {
+  async changeClocks(messageOf: (id: number) => ToWorker, sparedWorker?: number): Promise<number> {
     const { workerPool } = this;
     const moved = await Promise.all(
       workerPool.tasks.map(({ index }) =>
-        workerPool.works(index) ? this.#changeClock(index, messageOf) : Promise.resolve(null),
+        workerPool.works(index) && index !== sparedWorker ? this.#changeClock(index, messageOf) : Promise.resolve(null),
       ),
     );
     const known = moved.filter((ms) => ms !== null);

@@ -44,7 +44,7 @@ const failingWith = (round: WrittenRound, ...nodeFailures: NodeFailure[]): Writt
   reports: [{ nodeFailures }],
 });
 
-it('shows the round with the violation, and joins short rounds into one chart', async () => {
+it('shows the round with the violation, and joins the rounds into one chart', async () => {
   const [result] = (await run([calm, overlap, calm], { trials: '3' })).runs;
   expect(result).toMatchObject({
     trials: { count: 3, violated: 1 },
@@ -56,7 +56,7 @@ it('shows the round with the violation, and joins short rounds into one chart', 
   });
   expect(result.joinedSeries?.flatMap(({ violationMs }) => violationMs ?? [])).toEqual([1300]);
   expect(result.joinedSeries?.at(-1)?.tMs).toBe(2500);
-  expect((await run([calm, even(1250, 50)])).runs[0].joinedSeries).toBeUndefined();
+  expect((await run([calm, even(1250, 50)])).runs[0].joinedSeries?.at(-1)?.tMs).toBe(2250);
 });
 
 it('otherwise shows the round in which a server was silent', async () => {

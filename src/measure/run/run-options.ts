@@ -40,6 +40,8 @@ export interface BenchmarkOptions extends RunOptions {
   readonly searches?: Searches;
   /** Default: the long round starts when this benchmark is ready */
   readonly inLongRound?: InLongRound;
+  /** Is awaited between two sets of workers, so that other benchmarks can run. Default: no pause */
+  readonly nextTurn?: () => Promise<void>;
   /** The watch of all benchmarks that share the long round. Default: one for each shared round of this benchmark */
   readonly cpuWatch?: CpuWatch;
   /** Whether to count all simulated costs of an adapter, even if no threshold needs them. Default: false */

@@ -153,7 +153,7 @@ describe('the fairness', () => {
   });
 });
 
-describe('one chart for short rounds', () => {
+describe('one chart for all rounds', () => {
   const withPoints = (length: number): RoundChanges => ({ series: series(Array<number>(length).fill(1)) });
 
   it('lets each round begin at the end of the one before', () => {
@@ -162,8 +162,8 @@ describe('one chart for short rounds', () => {
   });
 
   it.each<[string, RoundChanges[], number | undefined]>([
-    ['120 points', Array<RoundChanges>(30).fill(withPoints(4)), 120],
-    ['121 points', [...Array<RoundChanges>(30).fill(withPoints(4)), withPoints(1)], undefined],
+    ['720 points', Array<RoundChanges>(30).fill(withPoints(24)), 720],
+    ['721 points', [...Array<RoundChanges>(30).fill(withPoints(24)), withPoints(1)], undefined],
     ['a fault', [withPoints(1), { ...withPoints(1), history: { faults: [fault()] } }], undefined],
   ])('with %s', (_, rounds, length) => expect(summaryOf(rounds).joinedSeries?.length).toBe(length));
 });

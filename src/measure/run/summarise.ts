@@ -325,12 +325,10 @@ export function isEvaluated({
 }
 
 /** If every round has fewer data points than this, the rounds are joined into one chart. */
-const leastPoints = 5;
-const mostJoinedPoints = 120;
+const mostJoinedPoints = 720;
 
 function joinedSeries(all: readonly Round['series'][]): Pick<RunResult, 'joinedSeries'> {
-  if (all.length < 2 || all.some(({ length }) => length >= leastPoints) || all.flat().length > mostJoinedPoints)
-    return {};
+  if (all.length < 2 || all.flat().length > mostJoinedPoints) return {};
   let endMs = 0;
   return {
     joinedSeries: all.flatMap((series) => {

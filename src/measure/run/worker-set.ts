@@ -84,6 +84,7 @@ export async function* workerSetsOf(
   { context, clock }: Run,
   { repeat, firstWorkers }: { readonly repeat: number; readonly firstWorkers: WorkerSet['workers'] },
   locks: readonly LockUnderTest[],
+  nextTurn?: () => Promise<void>,
 ): AsyncGenerator<WorkerSet> {
   for (let index = 0; index < context.plan.generations && !context.signal.aborted; index += 1) {
     const set = startWorkerSet({ ...context, locks, clock, repeat, index }, index === 0 ? firstWorkers : undefined);
@@ -91,5 +92,6 @@ export async function* workerSetsOf(
     cleanUp.adopt(set, killWorkerSet);
     yield set;
     await endWorkerSet(set);
+    if (index + 1 < context.plan.generations || repeat < context.plan.repeat) await nextTurn?.();
   }
 }

@@ -10,7 +10,8 @@ import { lockTestsOf, type LockTests } from '../run/own-locks.js';
 import type { InLongRound } from '../run/run-options.js';
 import { sharedObservers } from '../run/together.js';
 import { runSideBySide, turnsFor } from './side-by-side.js';
-import { settingsText, type PlannedRun, type SweepRun } from './runs.js';
+import { notMeasured, settingsText, type PlannedRun, type SweepRun } from './runs.js';
+import { takesTurns } from '../../rules/sweep-turns.js';
 
 /** Returns a text that is equal for two runs if one simulation of the user's code is valid for both. */
 function simulationKey({ strategies }: Pick<Plan, 'strategies'>): string {
@@ -64,13 +65,15 @@ export class Batches {
     const observers = sharedObservers(observer, runs.length, 'runs');
     const cpuWatch = new CpuWatch();
     const done = runs.map(() => 0);
-    const benchmarks = runs.map((run, at) => (inLongRound: InLongRound) => {
+    const inTurns = takesTurns(runs[0].plan);
+    const benchmarks = runs.map((run, at) => (inLongRound: InLongRound, nextTurn: () => Promise<void>) => {
       const tick = (one: Tick): void => {
         done[at] = one.doneShare ?? 0;
-        if (!cpuWatch.signal.aborted) observers[at].tick(one);
+        if (!inTurns && !cpuWatch.signal.aborted) observers[at].tick(one);
         else observer.tick({ ...one, label: settingsText(run.settings), doneShare: sum(done) / runs.length });
       };
-      return this.#measureOne(run, { observer: { ...observer, tick }, inLongRound, cpuWatch });
+      const sharing = inTurns ? { nextTurn } : { inLongRound, cpuWatch };
+      return this.#measureOne(run, { observer: { ...observer, tick }, ...sharing });
     });
     return runSideBySide(benchmarks, turnsFor(runs.map(({ plan }) => plan)), () => cpuWatch.signal.aborted);
   }
@@ -95,7 +98,9 @@ export class Batches {
       this.#earlierRuns.set(key, [...earlier, ...result.runs]);
       return { settings, result, exitCode: result.exitCode, why: '' };
     } catch (error) {
-      if (options.signal?.aborted === true || !(error instanceof LockbenchError)) throw error;
+      // The other runs of the batch may have finished rounds.
+      if (options.signal?.aborted === true) return notMeasured(settings);
+      if (!(error instanceof LockbenchError)) throw error;
       // An error of one run, such as a lock that needs more servers, must not stop the others.
       this.failure ??= error;
       return { settings, result: null, exitCode: errorCodes[error.code], why: error.message };

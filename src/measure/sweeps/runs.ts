@@ -17,6 +17,10 @@ export interface SweepRun {
   readonly why: string;
 }
 
+export function notMeasured(settings: Settings): SweepRun {
+  return { settings, result: null, exitCode: null, why: 'the parameter sweep was interrupted' };
+}
+
 /** Returns the options as on the command line, such as `--contenders 16 --ttl 2s`. */
 export function settingsText(settings: Settings): string {
   return Object.entries(settings)

@@ -1,15 +1,14 @@
 /**
  * Runs several benchmarks of a sweep so that their long rounds happen at the same time, on the same machine. Their
- * other steps need the CPU, so those wait for their turn, and never overlap a long round.
+ * other steps need the CPU, so those wait for their turn, and never overlap a long round. Benchmarks without a long
+ * round only take turns.
  */
 import { availableParallelism } from 'node:os';
 import { sum } from '../../base/sum.js';
 import type { Plan } from '../../contract/index.js';
 import { leavesCpuIdle } from '../../rules/waiting-load.js';
+import { mostLocksAtOnce, takesTurns } from '../../rules/sweep-turns.js';
 import type { InLongRound } from '../run/run-options.js';
-
-/** Each lock has its own workers and servers, which need memory. */
-const mostLocks = 12;
 
 function mayShareMachine({ measurements, strategies, repeat, abortOnFail }: Plan): boolean {
   const round = measurements.find(({ queueWarmupMs }) => queueWarmupMs !== undefined);
@@ -17,10 +16,11 @@ function mayShareMachine({ measurements, strategies, repeat, abortOnFail }: Plan
   return isOneRound && !abortOnFail;
 }
 
-/** Returns how many of the first plans can run side by side. That is at least 1. */
+/** Returns how many of the first plans can run side by side, or take turns. That is at least 1. */
 export function batchSize(plans: readonly Plan[]): number {
   const fits = (some: readonly Plan[]): boolean =>
-    some.every(mayShareMachine) && sum(some, ({ strategies }) => strategies.length) <= mostLocks && leavesCpuIdle(some);
+    sum(some, ({ strategies }) => strategies.length) <= mostLocksAtOnce &&
+    (some.every(takesTurns) || (some.every(mayShareMachine) && leavesCpuIdle(some)));
   let size = 1;
   while (size < plans.length && fits(plans.slice(0, size + 1))) size += 1;
   return size;
@@ -39,7 +39,7 @@ export function withoutSharedRounds(plans: readonly Plan[]): readonly Plan[] {
 
 /** Returns how many benchmarks may prepare or conclude at once. Only one may if they measure something meanwhile. */
 export const turnsFor = (plans: readonly Plan[]): number =>
-  plans.some(({ measurements }) => measurements.length > 1) ? 1 : availableParallelism();
+  plans.some((plan) => plan.measurements.length > 1 || takesTurns(plan)) ? 1 : availableParallelism();
 
 /** Opens when every member has arrived. */
 class Barrier {
@@ -77,11 +77,11 @@ class Turns {
 
 /**
  * Runs all benchmarks to their end, even if one of them throws.
- * @param benchmarks Each calls its argument at most once. One that ends without that keeps nobody waiting.
+ * @param benchmarks Each calls `inLongRound` at most once. One that ends without that keeps nobody waiting.
  * @param wasAbandoned Is asked after the long round. If it returns true, the benchmarks go on one at a time.
  */
 export async function runSideBySide<T>(
-  benchmarks: readonly ((inLongRound: InLongRound) => Promise<T>)[],
+  benchmarks: readonly ((inLongRound: InLongRound, nextTurn: () => Promise<void>) => Promise<T>)[],
   atOnce: number,
   wasAbandoned = (): boolean => false,
 ): Promise<readonly T[]> {
@@ -102,7 +102,10 @@ export async function runSideBySide<T>(
     };
     await turns.take();
     try {
-      return await benchmark(inLongRound);
+      return await benchmark(inLongRound, () => {
+        turns.giveBack();
+        return turns.take();
+      });
     } finally {
       turns.giveBack();
       void ready.arrive(at);

@@ -12,11 +12,12 @@ import { expectedTime, type LockTestsLeft } from '../run/expected-time.js';
 import { searchLock } from '../run/own-locks.js';
 import { Batches, type SweepTools } from './batch.js';
 import { whileInUse } from './in-use.js';
-import { settingsText, type PlannedRun, type SweepRun } from './runs.js';
+import { notMeasured, settingsText, type PlannedRun, type SweepRun } from './runs.js';
 import { batchSize, withoutSharedRounds } from './side-by-side.js';
 import { mayPostponeSearch, searchBest } from './simulate-best.js';
 import { runSteps, type Step } from './steps.js';
 import { isTuning, nextToSimulate, tuningExitCode } from './tuning.js';
+import { takesTurns } from '../../rules/sweep-turns.js';
 
 /** The content of study.json. */
 export interface Sweep {
@@ -94,12 +95,10 @@ export function allRuns(
     },
     content: (finished) => ({
       options,
-      runs: runs.map(({ settings }): SweepRun => {
-        const notMeasured = { settings, result: null, exitCode: null, why: 'the parameter sweep was interrupted' };
-        return finished.get(settingsText(settings)) ?? notMeasured;
-      }),
+      runs: runs.map(({ settings }) => finished.get(settingsText(settings)) ?? notMeasured(settings)),
     }),
-    exitCode: (all) => (tunes ? tuningExitCode(all) : mostSeriousExitCode(all.flatMap((run) => run.exitCode ?? []))),
+    exitCode: (all) =>
+      tunes ? tuningExitCode(all) : mostSeriousExitCode(all.map((run) => run.exitCode ?? exitCodes.ok)),
   };
 }
 
@@ -142,10 +141,13 @@ export async function runSweep(
       ? RunStore.named(out, `study-${planned.name}-${seed}`, startedAt, observer.note)
       : RunStore.open(unfinished.folder, observer.note);
   const finished = new Map<string, SweepRun>();
-  for (const run of unfinished?.runs ?? []) if (run.result !== null) finished.set(settingsText(run.settings), run);
+  // The rounds that points had finished in their turns before Ctrl-C. The report shows them, but a resume repeats them.
+  const begun = new Map<string, SweepRun>();
+  for (const run of unfinished?.runs ?? [])
+    if (run.result !== null && run.exitCode !== null) finished.set(settingsText(run.settings), run);
   let isSearchOver = planned.tuned === undefined;
   const sweep = (exitCode?: number): Sweep => {
-    const { options, runs } = planned.content(finished);
+    const { options, runs } = planned.content(new Map([...begun, ...finished]));
     const partial = planned.next(finished) !== null || (!isSearchOver && nextToSimulate(runs) !== null);
     const codes = [planned.exitCode(runs), ...(store.isAsRequested ? [] : [exitCodes.environment])];
     return {
@@ -172,18 +174,30 @@ export async function runSweep(
     for (const run of runs) finished.set(settingsText(run.settings), run);
     store.writeJson(sweepFile, sweep());
   };
+  const keepInterrupted = (runs: readonly SweepRun[]): void => {
+    for (const run of runs) {
+      if (run.result?.partial === false) keep([run]);
+      else if (run.result?.runs.length) begun.set(settingsText(run.settings), { ...run, exitCode: null });
+    }
+  };
   function* steps(): Generator<Step<readonly SweepRun[]>> {
     for (let step = planned.next(finished); step !== null; step = planned.next(finished)) {
       const { open = [step], later } = step;
       const batch = open.slice(0, batchSize(open.map(({ plan }) => plan)));
+      const inTurns = batch.length > 1 && takesTurns(step.plan);
+      const together = `${inTurns ? 'in turns' : 'at the same time'}, each on its own servers`;
       yield {
-        title: batch.length > 1 ? 'at the same time, each on its own servers' : settingsText(step.settings),
+        title: batch.length > 1 ? together : settingsText(step.settings),
         size: batch.length,
         total: later === null ? null : finished.size + 1 + later,
         timeLeft: timeLeftOf(step, finished.size > 0 || asked === 'never' ? 'none' : 'search'),
         async run(runObserver) {
           await batches.testAdapters(open, { ...runObserver, phase: observer.phase });
-          return batches.measure(batch, runObserver);
+          // No point is finished before the last turns, but a sweep that is killed earlier must have a report too.
+          if (inTurns) keep([]);
+          const runs = await batches.measure(batch, runObserver);
+          if (inTurns && signal.aborted) keepInterrupted(runs);
+          return runs;
         },
         keep,
       };

@@ -14,6 +14,7 @@ import { isLatency, metricNamed, valueOrReason } from '../metrics/metrics.js';
 import { assessAlone, lacksRecords } from '../metrics/status.js';
 import type { SweepRun } from './runs.js';
 import { batchSize } from './side-by-side.js';
+import { takesTurns } from '../../rules/sweep-turns.js';
 
 export type SettingOutcome = 'meets' | 'too close' | 'warns' | 'inconclusive' | 'fails' | 'unsafe';
 
@@ -47,7 +48,7 @@ export const decisiveRoundMs = 65_000;
 export function needsDecisiveRound(options: readonly VariedOption[], plans: readonly Plan[]): boolean {
   const isShort = ({ strategies, faults, thresholds, replay, durationMs }: Plan): boolean =>
     isTuning(options, strategies, faults) && thresholds.length > 0 && !replay && durationMs < decisiveRoundMs;
-  return plans.length > 1 && plans.every(isShort) && batchSize(plans) === plans.length;
+  return plans.length > 1 && plans.every(isShort) && !plans.some(takesTurns) && batchSize(plans) === plans.length;
 }
 
 function outcomeOf(run: RunResult, isIncomplete: boolean, closeCalls: readonly CloseCall[]): SettingOutcome {
@@ -103,7 +104,9 @@ export const isSimulated = ({ lockTest }: RunResult): boolean =>
 export function tuningExitCode(runs: readonly SweepRun[]): number {
   const all = assessSettings(runs);
   const close = all.filter(({ outcome }) => outcome === 'too close').map(({ settings }) => settings);
-  const decided = runs.flatMap(({ settings, exitCode }) => (close.includes(settings) ? [] : (exitCode ?? [])));
+  const decided = runs.flatMap(({ settings, exitCode }) =>
+    close.includes(settings) ? [] : (exitCode ?? exitCodes.ok),
+  );
   const worst = mostSeriousExitCode(decided);
   const isOpen = close.length > 0 || !all.some(({ run }) => isSimulated(run));
   return worst === exitCodes.ok && isOpen ? exitCodes.invalid : worst;

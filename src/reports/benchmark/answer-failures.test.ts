@@ -58,6 +58,13 @@ describe('thresholds', () => {
     const interrupted = run('b', { freeKey: freeKey(), thresholds: [missed('w')] });
     expect(thresholdAnswer([...runs, interrupted])).toEqual(texts);
   });
+
+  it('name the lock that had too few samples', () => {
+    const starved = run('a', { thresholds: [rare('x')], waitUs: latency(700, null, 900, 600) });
+    expect(thresholdAnswer([starved, run('b', { thresholds: [{ ...met, text: 'x' }] })])).toEqual([
+      'Too few samples for x, so it counts as failed for a.',
+    ]);
+  });
 });
 
 describe('the sentence about two holders', () => {

@@ -46,6 +46,7 @@ import { serialAnswer } from './traffic.js';
 import { hasOutageExcerpt, hungRequestOf, lastActivityTexts } from '../../measure/metrics/symptoms.js';
 import { longestOutage } from '../../measure/metrics/outage.js';
 import { hungAnswer } from './one-request.js';
+import { noFailoverTexts } from './outages.js';
 
 /**
  * In the answer, a violation comes first, then a lock that stopped making progress, and then a run that cannot be
@@ -68,7 +69,11 @@ export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare
     ...failureAnswer(broken.filter((run) => !runsWithoutLock(run) && !hungRequestOf(run))),
     ...runs.flatMap(hungAnswer),
     ...failureAnswer(broken.filter((run) => hungRequestOf(run))),
-    ...troubleAnswer(stuck.filter((run) => !hungRequestOf(run))),
+    ...troubleAnswer(
+      stuck.filter((run) => !hungRequestOf(run)),
+      runs,
+    ),
+    ...sentencesOf(stuck, noFailoverTexts),
     ...sentencesOf(
       runs.filter((run) => !hasOutageExcerpt(run) && !hungRequestOf(run)),
       lastActivityTexts,
@@ -87,8 +92,10 @@ export function summaryOfRun(result: Result, { isSweep = false, omitsFailedShare
     ...simulated.flatMap(simulationCaveats),
     ...troubleAnswer(
       others.filter((run) => sound.includes(run) || run.faults.length > 0),
+      runs,
       omitsFailedShare,
     ),
+    ...sentencesOf(others, noFailoverTexts),
     ...assumedLeaseAnswer(runs),
     ...understatedAnswer(runs.filter((run) => !wasOnlyRejected(run) && !hungRequestOf(run))),
     ...runs.filter((run) => !hungRequestOf(run)).flatMap(lateAnswer),
@@ -242,14 +249,19 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   const failed = all.filter(({ threshold }) => !threshold.ok);
   if (failed.length === 0) return [];
   const texts = [...new Set(failed.map(({ threshold }) => threshold.text))];
+  const failing = [...new Set(failed.map((one) => one.run))];
+  const isEveryLock = all.every((one) => failing.some(({ strategy }) => strategy === one.run.strategy));
+  const locks = isEveryLock ? '' : ` for ${shortNamesOf(failing)}`;
   if (failed.every(({ run, threshold }) => lacksSamples(threshold, run)))
-    return [`Too few samples for ${inWords(texts)}, so ${plural(texts.length, 'it counts', 'they count')} as failed.`];
+    return [
+      `Too few samples for ${inWords(texts)}, so ${plural(texts.length, 'it counts', 'they count')} as failed${locks}.`,
+    ];
   if (failed.every(({ threshold }) => threshold.isUnconfirmed))
     return [`${unconfirmedText(failed.map(({ run }) => run))}.`];
   const [{ run, threshold }] = failed;
   const meetsSame = (one: RunResult): boolean =>
     meetsAll(one) && texts.every((text) => one.thresholds.some((limit) => limit.text === text));
-  const [failing, meeting] = [[...new Set(failed.map((one) => one.run))], runs.filter(meetsSame)];
+  const meeting = runs.filter(meetsSame);
   if (meeting.length > 0) {
     const values = failed.map(
       (one) =>
@@ -261,8 +273,6 @@ export function thresholdAnswer(runs: readonly RunResult[]): readonly string[] {
   }
   const value = failed.length === 1 && threshold.observed !== null ? ` (measured ${measuredText(threshold, run)})` : '';
   const which = texts.length > 2 ? '' : `: ${inWords(texts)}${value}`;
-  const isEveryLock = all.every((one) => failing.some(({ strategy }) => strategy === one.run.strategy));
-  const locks = isEveryLock ? '' : ` for ${shortNamesOf(failing)}`;
   return [`${failed.length} of ${all.length} ${plural(all.length, 'threshold')} failed${locks}${which}.`];
 }
 

@@ -143,6 +143,7 @@ export function timelineOf(run: RunResult): Timeline['locks'][number] {
     label,
     windowMs: run.series.at(-1)?.tMs ?? windowMs(run),
     series: run.series,
+    ...(run.repeats.length > 1 && { rounds: { shown: run.seriesRound, all: run.repeats.length } }),
     subject: subjectOf(run),
     faults: run.faults.filter(({ round }) => round === run.seriesRound),
     ...(course === undefined ? {} : course),

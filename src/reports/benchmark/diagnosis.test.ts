@@ -31,6 +31,10 @@ it.each<[RunResult, ...string[]]>([
     'a: reached only 150 of 200 acquires per second, so the run is inconclusive. It fell behind at 1.50s after the start.',
   ],
   [
+    atRate(200, 150, paced(94, 100, 100, 100)),
+    'a: reached only 150 of 200 acquires per second, so the run is inconclusive. It fell behind at the start.',
+  ],
+  [
     atRate(200, 150, paced(100, 100, 50, 50)),
     'a: reached only 150 of 200 acquires per second, so the run is inconclusive.',
   ],

@@ -68,7 +68,7 @@ export function diagnosisOf(run: RunResult): readonly string[] {
 
 /** Formats a time since the start of a measurement, such as "92.0s after the start (14:03:21 UTC)". */
 function momentText({ course }: RunResult, ms: number): string {
-  const since = `${formatMs(ms)} after the start`;
+  const since = ms === 0 ? 'the start' : `${formatMs(ms)} after the start`;
   return course === undefined ? since : `${since} (${timeOfDay(course.startedAt, ms)} UTC)`;
 }
 

@@ -148,14 +148,18 @@ function outlastedTexts(run: RunResult): readonly string[] {
 }
 
 /** Names the affected locks. If they are all locks of the run, and their names are long, says so instead. */
-function subjectText(affected: readonly RunResult[], locks: readonly RunResult[]): string {
+function subjectText(affected: readonly RunResult[], all: readonly RunResult[]): string {
+  const locks = all.filter((run) => !runsWithoutLock(run));
   const names = shortNamesOf(affected);
   if (affected.length < locks.length || names === namesOf(affected)) return names;
   return affected.length === 2 ? `Both ${pluralNounOf(affected)}` : `All ${names}`;
 }
 
-/** @param omitsFailedShare True leaves out a share of failed requests that has no explanation. */
-export function troubleAnswer(runs: readonly RunResult[], omitsFailedShare = false): readonly string[] {
+/**
+ * @param all The runs of the whole result, of which `runs` can be a part.
+ * @param omitsFailedShare True leaves out a share of failed requests that has no explanation.
+ */
+export function troubleAnswer(runs: readonly RunResult[], all = runs, omitsFailedShare = false): readonly string[] {
   const locks = runs.filter((run) => !runsWithoutLock(run));
   const troubleTexts = troubles.flatMap((trouble) => {
     // A trouble with a cause of its own is named even next to a worse one, which it could be mistaken for.
@@ -168,7 +172,7 @@ export function troubleAnswer(runs: readonly RunResult[], omitsFailedShare = fal
     const reasons = trouble.reasons?.(affected);
     if (omitsFailedShare && reasons?.length === 0) return [];
     const size = rangeText(affected.map(trouble.of), trouble.format);
-    return [`${subjectText(affected, locks)} ${trouble.text(size, affected)}.`, ...(reasons ?? [])].join(' ');
+    return [`${subjectText(affected, all)} ${trouble.text(size, affected)}.`, ...(reasons ?? [])].join(' ');
   });
   // The first sentence is the headline, so a lock that did not recover must come before good news.
   const outlasted = sentencesOf(locks, outlastedTexts);

@@ -60,3 +60,15 @@ it.each<[number, number, RunChanges, boolean]>([
   const texts = warningsOf(result([run('a', { serverLoad, ...changes })])).map(({ text }) => text);
   expect(texts.some((text) => text.includes('new connections per acquire'))).toBe(warns);
 });
+
+it('counts requests instead of clients in an open loop', () => {
+  const load = { shape: 'rate', targetHz: 100, achievedHz: 100 };
+  expect(answerOf({ outages, lastActivity, load })).toContain('a: at the end, 2 requests were refused.');
+});
+
+it('says "all" only if no other lock of the run has recovered', () => {
+  const stuck = ['a', 'b', 'c'].map((name) => run(name.repeat(30), { outages, lastActivity }));
+  const headlineOf = (...runs: typeof stuck): string => summaryOfRun(result(runs)).answer[0];
+  expect(headlineOf(...stuck)).toMatch(/^All 3 locks did not recover/);
+  expect(headlineOf(...stuck, run('d'))).toMatch(/^3 locks did not recover/);
+});

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultRecord, RunResult } from '../../contract/index.js';
 import { outageColumns, outageNotes, timerText } from './outages.js';
-import { control, etcd, fault, quorum, replicated, run, sentinel, type RunChanges } from './testing.js';
+import { control, etcd, fault, quorum, replicated, result, run, sentinel, type RunChanges } from './testing.js';
+import { summaryOfRun } from './answer.js';
 
 const outageUntil = (untilMs: number) => [{ round: 1, fromMs: 2000, untilMs, hasEnded: untilMs < 10_000 }];
 const kill = (changes: Partial<FaultRecord> = {}): FaultRecord =>
@@ -89,7 +90,10 @@ describe('the reason for an outage', () => {
       'a: the key of a crashed holder stays locked, because this lock never expires.',
     ],
   ])('is given only if the run proves it (case %#)', (given, ...texts) => {
-    expect(outageNotes([given])).toEqual(texts.map((text) => ({ text, shown: 'always' })));
+    // A missing failover is part of the summary.
+    const inSummary = summaryOfRun(result([given])).answer.filter((text) => /no failover|no quorum/.test(text));
+    expect([...inSummary, ...textsOf(given)]).toEqual(texts);
+    expect(outageNotes([given]).filter(({ shown }) => shown !== 'always')).toEqual([]);
   });
 });
 

@@ -14,7 +14,7 @@ import {
 } from './testing.js';
 import { waitNotes } from './waits.js';
 import { afterFaultCell, zoneMapOf, zoneSettingTexts } from './zones.js';
-import { outageNotes } from './outages.js';
+import { noFailoverTexts, outageNotes } from './outages.js';
 
 /** Creates a run of 10 s. A server is killed at 2 s, and the lock works again at `untilMs`. */
 function hit(
@@ -77,7 +77,7 @@ it.each<[RunResult, ...string[]]>([
   [hit('a', 5500, { ...etcd, timerMs: 250 }, { healedMs: 5000 })],
   [hit('a', 5500, { ...etcd, timerMs: 250 }, { clients: ['worker 0'] })],
 ])('gives only proven reasons for the outage %#', (given, ...texts) => {
-  expect(outageNotes([given]).map(({ text }) => text)).toEqual(
+  expect([...noFailoverTexts(given), ...outageNotes([given]).map(({ text }) => text)]).toEqual(
     texts.map((text): unknown => expect.stringContaining(text)),
   );
 });

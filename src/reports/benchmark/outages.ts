@@ -65,11 +65,19 @@ function whyNoFailover(run: RunResult): string | null {
   return null;
 }
 
+const wasDown = (run: RunResult): boolean =>
+  wasHit(run) && !runsWithoutLock(run) && longestOutage(run, shownFaults(run)) !== null;
+
+export function noFailoverTexts(run: RunResult): readonly string[] {
+  const why = wasDown(run) ? whyNoFailover(run) : null;
+  return why === null ? [] : [why];
+}
+
 /** Returns the reasons for an outage that the settings of the run prove, each without a full stop. */
 function outageReasons(run: RunResult): readonly string[] {
   const { topology, zones, latencyMs, options, claims } = run;
-  const noFailover = whyNoFailover(run);
-  if (noFailover !== null) return [noFailover];
+  // The summary has this reason.
+  if (whyNoFailover(run) !== null) return [];
   const reasons = tooFarServers({ latencyMs, zonesMs: zones?.roundTripsMs }, topology, options).map(
     ({ option, timeoutMs, servers }) =>
       `${plural(servers.length, 'server')} ${servers.map((at) => at + 1).join(', ')} never replied in time, because the lock's ${option} of ${formatSettingMs(timeoutMs)} is too short for the round trip. Increase that option`,
@@ -134,9 +142,7 @@ function blockedKeyTexts(run: RunResult): readonly string[] {
 }
 
 export function outageNotes(runs: readonly RunResult[]): readonly Note[] {
-  const down = runs.filter(
-    (run) => wasHit(run) && !runsWithoutLock(run) && longestOutage(run, shownFaults(run)) !== null,
-  );
+  const down = runs.filter(wasDown);
   const texts = [...sentencesOf(down, outageReasons), ...sentencesOf(down, blockedKeyTexts)];
   return [...noted('always', texts), ...timerNotes(down)];
 }

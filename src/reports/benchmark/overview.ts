@@ -152,7 +152,7 @@ export function lockOverview(page: PageContent, result: Result): OverviewParts {
   const problems = stated.filter((text) => !metAnswer(result).includes(text));
   const hit = runs.filter((run) => wasHit(run) && !runsWithoutLock(run));
   const answer = [...new Set([...verdict, ...waits, ...problems, ...(recoveries ? [] : unaffectedTexts(hit))])];
-  const [faultResult] = troubleAnswer(hit);
+  const [faultResult] = troubleAnswer(hit, runs);
   // The diagnostics, tables and notes have these too, so they only fill the places that the answer leaves.
   // The diagram of a violation needs the room of one conclusion.
   const places = mostConclusions + (hasViolation ? 0 : 1) - answer.length;

@@ -63,7 +63,7 @@ it.each<[ThresholdResult, string, string?]>([
   [threshold(5000, { isUpperBound: true }), '≤5.00ms'],
   [threshold(200_000, { lowerPercentile: 'p90' }), '≥200ms', 'violation'],
   [threshold(5000, { ok: false, isUnconfirmed: true }), '5.00ms', 'warning'],
-  [threshold(null), 'no value', 'warning'],
+  [threshold(null), 'no value', 'violation'],
   [threshold(1, { text: 'b:wait.p99<1s' }), '-'],
 ])('shows a value that is not exact (case %#)', (given, shown, level) => {
   const cell = thresholdCell({ run: run('a', { thresholds: [given] }) }, text);

@@ -21,7 +21,8 @@ export function thresholdCell({ run, closeCalls = [] }: ThresholdRow, text: stri
   const threshold = run.thresholds.find((one) => one.text === text);
   if (threshold === undefined) return { text: noFigure };
   const { observed, unit, metric, ok, isUpperBound, lowerPercentile, isUnconfirmed } = threshold;
-  if (observed === null) return { text: 'no value', level: 'warning' };
+  if (observed === null)
+    return { text: 'no value', level: ok || isUndecided(threshold, run) ? 'warning' : 'violation' };
   let cell = numberCell(observed, (value) => `${isUpperBound ? '≤' : ''}${formatFigure(value, unit)}`);
   if (!isUpperBound && (lowerPercentile !== undefined || isMetricLowerBound(metric, run))) cell = atLeast(cell);
   if (isUnconfirmed || isUndecided(threshold, run) || closeCalls.some((one) => one.threshold === threshold))

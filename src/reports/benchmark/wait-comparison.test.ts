@@ -46,7 +46,7 @@ const understated = lock('starving', 600, 5000, 0, { waitCheck });
 
 describe('the conclusion about long jobs', () => {
   const text =
-    'fair has about the same mean wait as a and b (1.4s, against 1.2s to 1.3s), but its worst wait is 1.5s and no request gave up, against 5s and 12 % to 15 %.';
+    'fair has about the same mean wait as a and b (1.4s, against 1.2s to 1.3s), but its worst wait is 1.5s, against 5s. 0 % of its requests gave up, against 12 % to 15 %.';
 
   it('comes first, and replaces the bare share of failures in the overview', () => {
     const all = compared(...polling, fair);
@@ -58,7 +58,7 @@ describe('the conclusion about long jobs', () => {
 
   it('calls means the same only within 25 %', () => {
     expect(conclusionOf(lock('a', 1120, 3000), fair)).toBe(
-      'fair has about the same mean wait as a (1.4s, against 1.1s), but its worst wait is 1.5s and no request gave up, against 3s.',
+      'fair has about the same mean wait as a (1.4s, against 1.1s), but its worst wait is 1.5s, against 3s. No request gave up.',
     );
     expect(conclusionOf(lock('a', 1100, 3000), fair)).toContain('a mean wait of 1.4s, against 1.1s for a, and its');
   });
@@ -79,7 +79,7 @@ describe('the conclusion about long jobs', () => {
 
   it('does not say that requests with errors gave up', () => {
     const requests = { asked: 100, succeeded: 90, gaveUp: 0, failed: 10, open: 0 };
-    expect(conclusionOf(...polling, { ...fair, requests })).toContain('1.5s and 10 % of requests failed, against');
+    expect(conclusionOf(...polling, { ...fair, requests })).toContain('10 % of its requests failed, against');
   });
 
   it('leaves out waits that could be more than 10 % longer, and marks smaller gaps', () => {

@@ -129,9 +129,11 @@ function leadText(leaders: readonly RunResult[], others: readonly RunResult[]): 
   const mean = haveSimilarMeans(all)
     ? `about the same mean wait as ${namesOf(others)} (${own}, against ${theirs}), but`
     : `a mean wait of ${own}, against ${theirs} for ${namesOf(others)}, and`;
-  const worst = `${plural(leaders.length, 'its', 'their')} ${worstText(leaders, verbOf(all))}`;
-  const shares = hasFailures(all) ? ` and ${sharesText(others)}` : '';
-  return `${subject} ${mean} ${worst}, against ${timesText(others, 'max')}${shares}.`;
+  const worst = `${plural(leaders.length, 'its', 'their')} worst wait is ${timesText(leaders, 'max')}`;
+  const failed = hasFailures(all)
+    ? `${sharesText(leaders)} of ${plural(leaders.length, 'its', 'their')} requests ${verbOf(all)}, against ${sharesText(others)}`
+    : `No request ${verbOf(all)}`;
+  return `${subject} ${mean} ${worst}, against ${timesText(others, 'max')}. ${failed}.`;
 }
 
 function comparisonText(runs: readonly RunResult[]): string {

@@ -47,7 +47,8 @@ function drawRows(
     const bars = cells.map((cell, row) => {
       const [y, width] = [topOf(row) + barOffset, widthOf(cell.value)];
       const textX = limit ? start : x + width + 6;
-      if (cell.value === undefined) return html`<text class="soft" x="${textX}" y="${y + 14}">${cell.text}</text>`;
+      if (cell.value === undefined && cell.level === undefined)
+        return html`<text class="soft" x="${textX}" y="${y + 14}">${cell.text}</text>`;
       const [mark, colour] = lookOf(cell, limit !== undefined, locks.indexOf(labels[row]));
       const bar = html`<rect x="${x}" y="${y}" width="${width}" height="${barHeight}" rx="3" fill="${colour}" />`;
       return html`${width > 0 ? bar : nothing}<text x="${textX}" y="${y + 14}">${mark} ${cell.text}</text>`;

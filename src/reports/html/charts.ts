@@ -116,6 +116,7 @@ function overTimeChart(one: LockTimeline, labels: readonly string[]): Chart {
       ? ''
       : `Red marks an outage, in which ${(one.subject ?? lockSubject).words.outage}.`,
     one.isJoined === true ? 'The rounds are shown back to back, without the gaps between them.' : '',
+    one.rounds === undefined ? '' : `The chart shows only round ${one.rounds.shown} of ${one.rounds.all}.`,
   ];
   return {
     title: `${one.label} over time`,

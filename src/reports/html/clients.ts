@@ -17,10 +17,12 @@ export function sharesChart(shares: readonly ClientShares[], labels: readonly st
   const hasWaits = shares.some(({ waitUsOf }) => waitUsOf.length > 0);
   return forBothLayouts(`Acquires per client${hasWaits ? ', and its mean wait' : ''}`, (layout) => {
     const isWide = layout.name === 'wide';
-    const rowHeight = isWide ? 72 : 88;
     const start = isWide ? 220 : 4;
-    const gap = isWide ? 40 : 20;
-    const width = hasWaits ? (layout.right - start - gap) / 2 : layout.right - start;
+    const gap = 40;
+    const width = hasWaits && isWide ? (layout.right - start - gap) / 2 : layout.right - start;
+    // On a phone, the second chart stands below the first, so that its caption fits.
+    const [right, down] = isWide ? [width + gap, 0] : [0, hasWaits ? 64 : 0];
+    const rowHeight = (isWide ? 72 : 88) + down;
     return {
       height: shares.length * rowHeight,
       content: shares.map(({ label, grantsOf, waitUsOf }, row) => {
@@ -30,15 +32,22 @@ export function sharesChart(shares: readonly ClientShares[], labels: readonly st
           order.length === 1 ? order[0] : order[Math.round((at * (order.length - 1)) / (count - 1))],
         );
         const top = row * rowHeight;
-        const floor = top + rowHeight - 8;
+        const floor = top + rowHeight - down - 8;
         const colour = colourOf(labels.indexOf(label));
         const locks = shown.map((client) => grantsOf[client]);
         const waits = shown.map((client) => waitUsOf[client] ?? 0);
         return html`<text class="name" x="4" y="${isWide ? floor - 14 : top + 14}"
-            >${shortened(label, isWide ? 25 : 44)}</text
+            >${shortened(label, isWide ? 22 : 38)}</text
           >${drawBars(locks, start, width, floor, colour, `${rangeText(grantsOf)} ${plural(grantsOf[order[0]], 'acquire')} each`)}${
             hasWaits
-              ? drawBars(waits, start + width + gap, width, floor, colour, `mean wait ${rangeText(waitUsOf, formatUs)}`)
+              ? drawBars(
+                  waits,
+                  start + right,
+                  width,
+                  floor + down,
+                  colour,
+                  `mean wait ${rangeText(waitUsOf, formatUs)}`,
+                )
               : nothing
           }`;
       }),

@@ -33,7 +33,7 @@ header .top,footer{font-size:14px}
 h1{font-size:clamp(22px,4.2vw,30px);line-height:1.25;letter-spacing:-.015em;margin:10px 0 8px;text-wrap:balance}
 h1.failed{color:var(--red)}
 .lead{font-size:18px;max-width:64ch;margin:0 0 6px}
-main.overview{max-width:1160px;padding-top:18px}
+main.overview,main:has(>header+.card){max-width:1160px;padding-top:18px}header:has(+.card) .lead{max-width:none;line-height:1.4}
 .overview .top{margin:0}.overview h1{margin:4px 0 8px}
 .overview svg.wide{max-width:900px;margin-inline:auto}.overview header+h2{margin-top:16px}
 header .verdict{color:var(--ink);font-size:19px;line-height:1.4;margin:0 0 8px}.verdict .pill{font-size:1em;border-radius:8px;margin-right:4px}
@@ -49,7 +49,7 @@ h2{font-size:19px;margin:44px 0 4px}
 .card{background:var(--card);border:1px solid var(--line);border-radius:12px;padding:14px 18px;margin:12px 0;overflow-x:auto}
 table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}
 th,td{padding:8px 10px;text-align:right;border-bottom:1px solid var(--line);white-space:nowrap}
-@media(min-width:900px){thead th{white-space:normal;vertical-align:bottom}}
+thead th{white-space:normal}
 tbody tr:last-child>*{border-bottom:0}
 th:first-child{text-align:left}
 thead th{color:var(--soft);font-size:14px;font-weight:500;vertical-align:bottom}
@@ -72,7 +72,7 @@ table.wide tbody th{overflow-wrap:anywhere;min-width:7.5em}
 table.wide thead .name{overflow-wrap:anywhere}
 table.wraps tbody th{white-space:normal;min-width:8em}
 table.wide .pill{max-width:10em;padding:1px 7px;font-size:13px;border-radius:12px;text-align:center}
-@media screen and (min-width:1160px){main:not(.overview) .card:has(>table.wide.many){margin-inline:max(-140px,(920px - 100vw)/2)}}
+@media screen and (min-width:1160px){main:not(.overview,:has(>header+.card)) .card:has(>table.wide.many){margin-inline:max(-140px,(920px - 100vw)/2)}}
 th button{font:inherit;color:inherit;background:none;border:0;padding:0;cursor:pointer;text-align:inherit}
 th button:hover{color:var(--ink)}
 th[aria-sort] button::after{content:' ↑'}
@@ -138,8 +138,9 @@ svg .answer{fill:var(--card);stroke:var(--soft)}
 svg .refused{fill:var(--green-back);stroke:var(--green)}
 svg .green{fill:var(--green);font-weight:650}
 svg .silent{fill:var(--card);stroke:var(--red)}
+@media screen and (max-width:899px){th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;overflow-wrap:anywhere;min-width:84px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}}
 @media screen and (max-width:620px){main{padding:24px 14px 48px}.card{padding:12px}svg.wide,svg.half{display:none}svg.narrow{display:block}
-.lead{font-size:16px}th,td{padding:7px 5px;font-size:14px}tbody th{white-space:normal;min-width:84px}thead th,.pill{font-size:12px}.swatch{margin-right:5px}.bar{left:5px;width:calc((100% - 10px)*var(--share))}}
+.lead{font-size:16px}td,td.left .pill{white-space:normal}thead th,.pill{font-size:12px}.swatch{margin-right:5px}}
 @media screen and (max-width:1159px){${rowsAsBlocks('table.wide.many')}}
 @media screen and (max-width:620px){${rowsAsBlocks('table.wide')}}
 @media screen and (max-width:620px){table.wraps caption{display:table-caption}table.wraps thead{display:none}table.wraps tbody tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));align-items:end;padding:4px 0}

@@ -33,6 +33,7 @@ const heldTerms: Readonly<Partial<Record<RowName, Term>>> = {
   'job throws': 'ok',
   'job outlasts the TTL': 'ok',
   'servers split': 'partly down',
+  'replica stays': 'partly down',
   'network splits': 'partly down',
   'one clock jumps': 'ok*',
 };
@@ -61,7 +62,7 @@ function heldResult(row: ScorecardRow, cell: ScorecardCell): Result {
 }
 
 function unavailableResult({ event, outageMs, prediction }: ScorecardCell): Result {
-  if (event === undefined || event === 'network splits' || event === 'servers split') return { term: 'blocked' };
+  if (event === undefined || heldTerms[event] === 'partly down') return { term: 'blocked' };
   if (event === 'job throws') return { term: 'not released' };
   // Only the design tells whether an outage is permanent. Any other one may end after the test.
   if (prediction?.outcome === 'no lock') return { term: event === 'holder crashes' ? 'not released' : 'blocked' };

@@ -51,7 +51,7 @@ function overlapCell(row: ScorecardRow): Cell {
   );
   const others = cells.filter((cell) => eventOf(row, cell)?.brief === undefined).length;
   // A plain fault makes its special case redundant.
-  const names = [...new Set(named)].filter((name) => !name.endsWith('†') || !named.includes(name.slice(0, -1)));
+  const names = [...new Set(named)].filter((name) => !named.some((plain) => plain !== name && name.startsWith(plain)));
   if (row.benchmark?.outcome === 'unsafe') names.unshift('your load');
   if (others > 0) names.push(`${names.length > 0 ? `${others} more` : countOf(others, 'fault')} below`);
   if (names.length > 0) return { text: names.join(', ') };

@@ -59,7 +59,7 @@ const ours = (more: More = {}) =>
   });
 
 function screenOf(rows: ScorecardRow[], more: Partial<Scorecard> = { benchmark }) {
-  const exitCode = exitCodeOf({ rows, ...more } as unknown as Scorecard, rows[0].lockTest !== undefined);
+  const exitCode = exitCodeOf({ rows, ...more } as unknown as Scorecard, rows[0].lockTest && rows[0].strategy);
   const { top, tables } = firstScreenOf(pageOf(rows, more, exitCode));
   const { rows: labels, columns, remarks } = tables[0] as Table;
   const lines = labels.map(({ label }, at) => [label, ...columns.map(({ cells }) => cells[at].text)].join(' | '));
@@ -124,10 +124,10 @@ describe('with thresholds', () => {
 
   it('does not fail a lock for its warnings, and fails one that --strategy names first', () => {
     const rows = [ours({ ...waits(200), lockTest: stuck }), single(waits(9))];
-    expect(exitCodeOf({ rows, benchmark } as unknown as Scorecard, true)).toBe(0);
-    expect(exitCodeOf({ rows: [ours(waits(300)), single(waits(9))], benchmark } as unknown as Scorecard, false)).toBe(
-      4,
-    );
+    expect(exitCodeOf({ rows, benchmark } as unknown as Scorecard, rows[0].strategy)).toBe(0);
+    expect(
+      exitCodeOf({ rows: [ours(waits(300)), single(waits(9))], benchmark } as unknown as Scorecard, undefined),
+    ).toBe(4);
   });
 
   it('passes no limit of a lock that was unsafe', () => {

@@ -82,3 +82,19 @@ it('shows the latency across zones in the first table', () => {
   expect(linesOf(first)[0]).toMatch(/^setnx \| 1 \| 35.0ms \| stays locked/);
   expect(first.remarks[0]).toMatch(/^Measured across zones with round trips of 2ms and 35ms\.$/);
 });
+
+it('does not count two holders with an added replica against a lock on one server', () => {
+  const [first] = tablesOf([{ ...own, cells: [event('server dies', 'BROKEN'), cell('clock-jump', 'BROKEN')] }]);
+  expect(first.columns.at(-1)?.cells[0].text).toBe('clock jump');
+});
+
+it('recommends by the acquire time across zones that the table shows', () => {
+  const across = (name: string, freeLockUs: number, p99Us: number): ScorecardRow => {
+    const figures = { p99Us, isLowerBound: false, freeLockUs, failedShare: 0, thresholds: [], warnings: [] };
+    const benchmark = { outcome: 'measured', figures: { ...figures, waiter: 'lockbench' } } as const;
+    return row(name, [cell('clock-jump', 'held')], { benchmark });
+  };
+  const plan = resolvePlan({ strategy: 'single', zones: '2ms,35ms' }, catalogue, 1);
+  const rows = [across('far', 90_000, 100_000), across('near', 2000, 100_000)];
+  expect(pageOf(rows, { benchmark: loadOfBenchmark(plan) }).answer[0]).toContain('use near');
+});

@@ -94,8 +94,10 @@ function ownOpening(own: ScorecardRow, card: Scorecard, exitCode: number): Openi
   const underLoad = isUntested(own) ? null : ownLoadText(own, card);
   if (underLoad !== null) {
     const hasWarning = choose(card.rows).kept === undefined;
-    const against = own.lockTest?.findings.filter(({ name }) => unwanted.has(name)).map(findingSentence) ?? [];
-    const remarks = exitCode === exitCodes.ok ? against.slice(0, 1).map((text) => `But ${text}`) : [];
+    const against = own.lockTest?.findings.filter(({ name }) => unwanted.has(name)) ?? [];
+    const summaries = against.map((finding) => finding.explanation?.summary ?? findingSentence(finding));
+    const remarks =
+      exitCode === exitCodes.ok ? summaries.slice(0, 1).map((text) => `But in the simulation, ${text}`) : [];
     return opening(
       { exitCode, subject: underLoad, hasWarning, remarks },
       [...worstText(own), ...loadDoubts(own)],

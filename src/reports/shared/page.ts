@@ -307,6 +307,8 @@ export interface Timeline extends AnyBlock {
     /** Start of the measurement, in ISO 8601. Missing if unknown, or if the timeline joins several measurements. */
     readonly startedAt?: string;
     readonly isJoined?: true;
+    /** Set if the series is one of several rounds. */
+    readonly rounds?: { readonly shown: number; readonly all: number };
     /** Default: a lock */
     readonly subject?: Subject;
   }[];

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ThresholdResult } from '../../contract/index.js';
 import { sharesOf } from '../../measure/metrics/failed.js';
-import { failed, failing, fault, latency, run, type RunChanges } from '../benchmark/testing.js';
+import { failed, failing, fault, latency, round, run, type RunChanges } from '../benchmark/testing.js';
 import html from '../html.js';
 import table from '../table.js';
 import { sweepPage } from './page.js';
@@ -104,4 +104,15 @@ it('does not pass a value that ends in WARN, and shows the result of each value 
   expect(text.indexOf('Result of each value')).toBeLessThan(text.indexOf('<svg'));
   const results = page.blocks.find((block) => block.kind === 'table' && block.isFinding === true);
   expect(results).toMatchObject({ columns: { 0: { cells: [{ text: 'WARN' }, { text: 'PASS' }] } } });
+});
+
+it('looks for ties in the p99 and in the throughput separately', () => {
+  const steady = (p99Us: number): RunChanges => ({
+    ...speed(p99Us, 90),
+    repeats: [1, 2, 3].map((at) => ({ ...round(at, 1000), waitUs: latency(1, p99Us, 9000), throughputHz: 90 })),
+  });
+  expect(closingIn(pageOf({ '1s': steady(1000), '2s': steady(9000) }))).toEqual([
+    'Lowest p99 in this run: 1.00ms with --ttl 1s.',
+    'No throughput is clearly the highest: 90.0/s with --ttl 1s, but this run cannot tell that from --ttl 2s.',
+  ]);
 });

@@ -26,6 +26,7 @@ import { reportOfRows } from './rows.js';
 import { loadTestVerdict } from '../benchmark/load-test-verdict.js';
 import { tuningRows } from './tuning.js';
 import { optionHeading } from '../../rules/env-values.js';
+import { mostLocksAtOnce, sweepTurns } from '../../rules/sweep-turns.js';
 
 const noiseRemark = 'Each value was measured in a separate run, so small differences may be noise.';
 
@@ -57,7 +58,10 @@ export function sweepPage(sweep: Sweep, appReport?: SubjectReport): Page {
   const named = renamed.flatMap((result) => result.runs);
   const recordedWarnings = renamed.flatMap((result) => result.recordedWarnings);
   const assessment = assessResult({ exitCode, runs: named, recordedWarnings }, isSearch);
-  const caveats = [...(named.some(({ isConcurrent }) => isConcurrent) ? [] : [noiseRemark]), ...untriedCaveats(named)];
+  const hasIntervals = named.every(({ repeats, faults }) => repeats.length >= sweepTurns && faults.length === 0);
+  const showsNoise =
+    (hasIntervals && named.length <= mostLocksAtOnce) || named.some(({ isConcurrent }) => isConcurrent);
+  const caveats = [...(showsNoise ? [] : [noiseRemark]), ...untriedCaveats(named)];
   const [risks, load] = [designRisks(named), loadTexts(named, sharedRetryHeading)];
   const kind = isSearch ? 'Highest rate of' : `Sweep of ${inWords(options.map(({ name }) => optionHeading(name)))} for`;
   const title = titleOf(

@@ -10,7 +10,7 @@ import type { runBenchmark } from '../../measure/run/benchmark.js';
 import { allRuns, runSweep } from '../../measure/sweeps/sweep.js';
 import { openCatalogue } from '../../plan/catalogue.js';
 import { resolvePlan } from '../../plan/resolve.js';
-import { latency, recordedReplay, result, round, run } from '../benchmark/testing.js';
+import { freeKey, latency, recordedReplay, result, round, run } from '../benchmark/testing.js';
 import { findUnfinished } from '../../stored/sweep.js';
 import html from '../html.js';
 import { overviewIn } from '../shared/testing.js';
@@ -120,6 +120,16 @@ it('draws each setting against the limit, and describes the load once', async ()
   expect(page.thresholdBars?.columns[0].cells.map(({ level }) => level)).toEqual([undefined, 'warning', 'violation']);
   expect(overviewIn(page).status.text).toBe('1 of 3 settings failed a threshold.');
   expect(html.render(page).split('think 10ms')).toHaveLength(2);
+});
+
+it('heads the settings with the load that they are compared under, and not with the uncontended one', async () => {
+  const { sweep } = await tune(['300', '500']);
+  const runs = sweep.runs.map((one) => ({
+    ...one,
+    result: one.result && { ...one.result, runs: one.result.runs.map((lock) => ({ ...lock, freeKey: freeKey() })) },
+  }));
+  const text = table.render(sweepPage({ ...sweep, runs }), { brief: true, colour: false, columns: 100 });
+  expect(text).toMatch(/^lock, contended: 16 clients, 1 key,/);
 });
 
 it('ranks by the latency that a threshold limits', () => {

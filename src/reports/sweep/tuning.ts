@@ -166,7 +166,9 @@ function asDetails(block: Block): readonly Block[] {
 /** @param usual The report that any other sweep would get. It becomes the details. */
 export function tuningRows(sweep: Sweep, usual: SweepRows): SweepRows {
   const all = assessSettings(sweep.runs);
-  const heading = usual.blocks.find((block) => block.kind === 'table')?.rows[0].heading;
+  // The main table begins with the uncontended rows, but the settings are compared under the load that follows them.
+  const uncontendedRows = all.filter(({ run }) => run.freeKey !== null).length;
+  const heading = usual.blocks.find((block) => block.kind === 'table')?.rows.at(uncontendedRows)?.heading;
   const simulated = all.flatMap(({ run, settings }): RunResult[] =>
     isSimulated(run) || bugsOf(run).length > 0
       ? [{ ...run, strategy: `${run.strategy} (${settingText(settings)})` }]

@@ -59,7 +59,7 @@ export const supplied: Supplied = { names: lockNames.map(RegExp.escape).join('|'
 
 /**
  * Serialises a test case, for example as `ttl=1000,p1@0+1250,p2@rival,pause-holder@p1.2+1250`. The format is
- * described in the README of this folder.
+ * described in docs/simulate-rules.md.
  */
 export function testCaseText({ ttlMs, seed, clients, rivals, faults }: TestCase): string {
   const clientText = ({ process, atMs, jobMs, lock = 0, end, extends: isExtended, once }: ClientPlan): string =>

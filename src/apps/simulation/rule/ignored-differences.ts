@@ -1,4 +1,4 @@
-/** The rules that ignore a difference in effects, rows or keys. ../README.md lists them. None reads a name. */
+/** The rules that ignore a difference in effects, rows or keys. docs/calls-rules.md lists them. None reads a name. */
 import type { IgnoredDifference } from '../../../contract/index.js';
 import { anything } from '../gates/gate.js';
 import type { Step } from '../record.js';

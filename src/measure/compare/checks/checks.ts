@@ -39,7 +39,7 @@ export type BugFound = CheckOf<'bug', { finding: LockFinding }>;
 export type ThresholdCheck = CheckOf<'threshold', { threshold: ThresholdResult }>;
 export type Decided<C> = C & { readonly exitCode: number };
 
-/** The first rule that applies to any check decides the exit code. `../README.md` lists the rules of each form. */
+/** The first rule that applies to any check decides the exit code. docs/verdicts.md lists the rules of each form. */
 export type Rule<C> = readonly [exitCode: number, applies: (check: C) => boolean];
 /** A part of a `GateAnswer`. Its name is stored, and `reports/shared/gate-words.ts` has its label. */
 export type Part = readonly [name: string, state: State];

@@ -266,6 +266,19 @@ describe('the moments of a diagram', () => {
     ]);
   });
 
+  it('give the answers of an isolated worker to the old primary', () => {
+    const steps = [{ atMs: 1990, what: 'promoted', server: 'master 2', isPromoted: true }] as const;
+    const trace = [
+      ...asks({ at: 2000, worker: 0, token: 'aa', answers: ['OK'] }),
+      granted(2001.3, 0, 'aa'),
+      ...asks({ at: 2010, worker: 1, token: 'bb', answers: ['OK'] }),
+      granted(2011.79, 1, 'bb'),
+    ];
+    const { servers, moments } = diagramWith(history(trace, [fault({ steps, clients: ['worker 1'] })]));
+    const answering = moments.flatMap(({ answers }) => answers.map(({ server }) => servers[server]));
+    expect(answering).toEqual(['master 2', 'master 1']);
+  });
+
   it('give the answers after a failover to the new primary', () => {
     const steps = [
       { atMs: 2004, what: 'killed', server: 'master 1' },

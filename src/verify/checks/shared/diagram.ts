@@ -63,16 +63,21 @@ export function diagramOf(
   const scene = withEntries(source, requested);
   const all = momentsOf(source, context, scene);
   const moments = shorten(all);
-  const promotions = source.faults.flatMap(({ steps }) => steps.filter(({ isPromoted }) => isPromoted));
-  const nameOf = (node: number, atNs: number): string => {
+  const promotions = source.faults.flatMap(({ steps, clients }) =>
+    steps.filter(({ isPromoted }) => isPromoted).map((step) => ({ ...step, isolated: clients })),
+  );
+  const nameOf = (node: number, { atNs, contender }: Pick<DiagramMoment, 'atNs' | 'contender'>): string => {
     if (node === storage.node) return storage.name;
-    // After a failover, the new primary answers at the address of the old one.
-    const promoted = promotions.findLast(({ atMs }) => node === 0 && source.windowNs[0] + atMs * 1e6 <= atNs);
+    // After a failover, the new primary answers at the address of the old one, except for an isolated worker.
+    const worker = contender === null ? '' : `worker ${context.workerOf(contender)}`;
+    const promoted = promotions.findLast(
+      ({ atMs, isolated }) => node === 0 && source.windowNs[0] + atMs * 1e6 <= atNs && !isolated.includes(worker),
+    );
     return promoted?.server ?? context.nodeNames.at(node) ?? `server ${node + 1}`;
   };
   const names = new Set(
-    moments.flatMap(({ atNs, answers, hit }) => [
-      ...[...(answers?.keys() ?? [])].sort((a, b) => a - b).map((node) => nameOf(node, atNs)),
+    moments.flatMap(({ atNs, contender, answers, hit }) => [
+      ...[...(answers?.keys() ?? [])].sort((a, b) => a - b).map((node) => nameOf(node, { atNs, contender })),
       ...(hit ?? []),
     ]),
   );
@@ -85,7 +90,10 @@ export function diagramOf(
       ...moment,
       atMs: sinceOpeningMs(source, atNs),
       contender: contender === null ? null : scene.contenders.indexOf(contender),
-      answers: [...(answers ?? [])].map(([node, answer]) => ({ server: servers.indexOf(nameOf(node, atNs)), answer })),
+      answers: [...(answers ?? [])].map(([node, answer]) => ({
+        server: servers.indexOf(nameOf(node, { atNs, contender })),
+        answer,
+      })),
       hit: (hit ?? []).map((name) => servers.indexOf(name)),
     })),
     holders: source.sections(scene).flatMap(({ contender, enterNs, leaveNs, validUntilNs }) => {
