@@ -387,8 +387,9 @@ export const expectedCases: Readonly<Record<string, readonly Case[]>> = {
   'expire-session': [
     {
       says: 'releases the lock while its holder is inside, and the holder is told',
-      // Ending a session is slow on a busy machine. The TTL is long, so that the client still holds the lock then.
-      plan: { strategy: 'zookeeper', fault: 'expire-session@100ms', holder: 'naive', ttl: '2s', duration: '3s' },
+      // On a busy machine, ZooKeeper can be silent for seconds. The holder must still be inside when it learns of the
+      // end of its session, and when the next client acquires the lock after that.
+      plan: { strategy: 'zookeeper', fault: 'expire-session@100ms', holder: 'naive', ttl: '10s', duration: '12s' },
       fails: ['overstay'],
       needs: 'zookeeper',
     },
