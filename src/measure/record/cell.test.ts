@@ -64,7 +64,7 @@ describe('exclusion cells', () => {
   it('use the end of an extended lease', () => {
     const { buffers, cells: one, enter } = cells();
     enter(0, 1, 1001 * ms, 1100 * ms);
-    one.extend(0, 1, 1300 * ms);
+    one.moveLeaseEnd(0, 1, 1300 * ms);
     enter(0, 2, 1200 * ms, 1400 * ms);
     expect(readConflicts(buffers).doubleGrants).toBe(1);
   });
@@ -129,7 +129,7 @@ describe('exclusion cells', () => {
     const { buffers, cells: one, enter } = cells();
     enter(0, 1, 1001 * ms, 1100 * ms);
     enter(0, 2, 1101 * ms, 1200 * ms);
-    one.extend(0, 1, 1110 * ms);
+    one.moveLeaseEnd(0, 1, 1110 * ms);
     one.leave(0, 1);
     enter(0, 3, 1150 * ms, 1300 * ms);
     expect(readConflicts(buffers).conflicts).toMatchObject([{ insideContender: 2, enteringContender: 3 }]);
@@ -165,7 +165,7 @@ describe('a holder in another thread that has not stored the end of its lease ye
   }
 
   it('is reported if it stores the end soon', () => {
-    const conflicts = conflictsWith((detector) => detector.extend(0, 1, 1100 * ms));
+    const conflicts = conflictsWith((detector) => detector.moveLeaseEnd(0, 1, 1100 * ms));
     expect(conflicts).toMatchObject([{ insideContender: 1, enteringContender: 2, insideValid: true }]);
   });
 

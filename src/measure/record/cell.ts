@@ -69,7 +69,7 @@ export class ConflictDetector {
     return Atomics.load(this.#keys.owner, key) !== 0;
   }
 
-  extend(key: number, contender: number, validUntilNs: number): void {
+  moveLeaseEnd(key: number, contender: number, validUntilNs: number): void {
     if (Atomics.load(this.#keys.owner, key) === contender + 1)
       Atomics.store(this.#keys.deadline, key, this.#tenthsOfMs(validUntilNs));
   }

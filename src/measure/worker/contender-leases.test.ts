@@ -69,6 +69,25 @@ describe('a lease that ends during the work', () => {
     const { rows } = await runClient({ plan, section, acquire: grantOf(lease), at: { 220: () => lease.lose() } });
     expect(rows).toMatchObject([{ leave, flags }]);
   });
+
+  it.each([
+    { plan: { holder: 'guarded' }, validUntilMs: 300, doubleGrants: 0 },
+    { plan: { holder: 'naive' }, validUntilMs: 220, doubleGrants: 0 },
+    { plan: { holder: 'naive' }, validUntilMs: 240, doubleGrants: 1 },
+    { plan: { holder: 'naive', extendEveryMs: 60 }, validUntilMs: 300, doubleGrants: 1 },
+  ] as const)('makes a rival a second holder only if the recorded times do: %j', async (one) => {
+    const lease = leaseUntil(300);
+    const lose = (): void => Object.assign(lease, { validUntilMs: one.validUntilMs }).lose();
+    const { rows, doubleGrants } = await runClient({
+      plan: one.plan,
+      section: answerAfter(40, 0),
+      acquire: grantOf(lease),
+      at: { 220: lose, 230: ({ enterAsRival }) => enterAsRival() },
+    });
+    const [{ leave, validUntil }] = rows;
+    expect(Math.min(leave, validUntil) > 230).toBe(one.doubleGrants > 0);
+    expect(doubleGrants()).toBe(one.doubleGrants);
+  });
 });
 
 it('a holder stops listening for the loss of its lease when it leaves', async () => {

@@ -129,6 +129,7 @@ export async function openRecords(settings: Partial<Plan> = {}, lock: Partial<St
       const [{ slots }] = tally.requests.list();
       return withoutZeros(outcomeIndex, (index) => slots.reduce((sum, slot) => sum + slot.outcomes[index], 0));
     },
+    doubleGrants: () => readConflicts(shared).doubleGrants,
     /** Lets another client enter the lock now. Returns the clients that it finds inside with a valid lease. */
     enterAsRival(): number[] {
       cells.enter(key, clientId + 1, Infinity);

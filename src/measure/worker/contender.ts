@@ -329,7 +329,7 @@ export class Contender {
   }
 
   #enter(grant: Grant, enterNs: number): Section {
-    const { plan, recorder, cancel, renewedMs } = this.context;
+    const { plan, recorder, cancel, renewedMs, cells } = this.context;
     const { row, measured } = this.#log;
     const { key } = row;
     if (recorder !== null) recorder.step(enterNs, String(key), grant.token, 'granted');
@@ -338,7 +338,8 @@ export class Contender {
     // A stall that ended more than one TTL before the grant cannot have shortened the lease.
     this.#leaseSinceMs = enterNs / 1e6 - Math.min(row.acquireNs / 1e6, plan.ttlMs);
     const fit = fitOf(this.#visit.holdMs, grant.validUntilMs - enterNs / 1e6, renewedMs, plan);
-    const guard = new LeaseGuard(grant, this.#stopRuleOf(fit), stopExtending !== null, cancel);
+    const endLease = (untilMs: number): void => cells.moveLeaseEnd(key, this.id, untilMs * 1e6);
+    const guard = new LeaseGuard(grant, this.#stopRuleOf(fit), stopExtending !== null, cancel, endLease);
     this.#log.guarded = guard.isGuarded();
     return { contender: this.id, key, grant, measured, row, guard, fit, stopExtending };
   }
@@ -430,7 +431,7 @@ function keepExtending(context: WorkerContext, holding: Holding, everyMs: number
       onExtendResult: (outcome, tookMs) => {
         if (measured) recordNs(columns.histograms.extend, tookMs * 1e6);
         tally.count(outcome?.kind === 'extended' ? at.extended : at.extendFailed, measured);
-        if (outcome?.kind === 'extended') cells.extend(key, contender, outcome.validUntilMs * 1e6);
+        if (outcome?.kind === 'extended') cells.moveLeaseEnd(key, contender, outcome.validUntilMs * 1e6);
         if (outcome?.kind === 'lost') {
           row.flags |= rowFlags.lost;
           tally.errorLog.failed('extend', lostLease);

@@ -9,7 +9,17 @@ const longMs = 60_000;
 function guardOf(guarded: boolean, ttlMs: number, listening = false) {
   const lease = new Lease('k', 't', nowMs() + ttlMs, nowMs());
   const cancel = new CancelSource();
-  return { lease, cancel, guard: new LeaseGuard(lease, () => guarded, listening, cancel) };
+  return {
+    lease,
+    cancel,
+    guard: new LeaseGuard(
+      lease,
+      () => guarded,
+      listening,
+      cancel,
+      () => {},
+    ),
+  };
 }
 
 describe('keepUntil', () => {

@@ -17,7 +17,7 @@ export class LeaseGuard implements Guard {
   lostMs = Infinity;
   #wake: (() => void) | null = null;
   #keptUntilMs = -Infinity;
-  readonly #stopListening: (() => void) | null;
+  readonly #stopListening: () => void;
 
   constructor(
     private readonly grant: Grant,
@@ -25,8 +25,14 @@ export class LeaseGuard implements Guard {
     /** Whether to record when the lease is lost, even if the holder need not stop. */
     listening: boolean,
     private readonly cancel: Cancel,
+    /** Is called when the lease is lost, with the time until which the holder still counts as a valid holder. */
+    onLost: (untilMs: number) => void,
   ) {
-    this.#stopListening = isGuarded() || listening ? grant.onLost(() => this.#lose()) : null;
+    const recordsLoss = isGuarded() || listening;
+    this.#stopListening = grant.onLost(() => {
+      if (recordsLoss) this.#lose();
+      onLost(isGuarded() ? this.untilMs : grant.validUntilMs);
+    });
   }
 
   get untilMs(): number {
@@ -52,7 +58,7 @@ export class LeaseGuard implements Guard {
   }
 
   close(): void {
-    this.#stopListening?.();
+    this.#stopListening();
   }
 
   #lose(): void {
