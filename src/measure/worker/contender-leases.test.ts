@@ -70,6 +70,19 @@ describe('a lease that ends during the work', () => {
     expect(rows).toMatchObject([{ leave, flags }]);
   });
 
+  it('wakes a guarded holder as soon as it is lost', async () => {
+    const lease = leaseUntil(300);
+    const { calls } = await runClient({ acquire: grantOf(lease), at: { 220: () => lease.lose() } });
+    expect(calls.at(-1)).toBe('220 release');
+  });
+
+  it('does not become longer through a late signal of the loss', async () => {
+    const lease = leaseUntil(300);
+    const section = answerAfter(150, 0);
+    const { rows } = await runClient({ section, acquire: grantOf(lease), at: { 320: () => lease.lose() } });
+    expect(rows).toMatchObject([{ leave: 300 }]);
+  });
+
   it.each([
     { plan: { holder: 'guarded' }, validUntilMs: 300, doubleGrants: 0 },
     { plan: { holder: 'naive' }, validUntilMs: 220, doubleGrants: 0 },
