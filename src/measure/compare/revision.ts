@@ -24,11 +24,7 @@ export interface BuiltRevision {
 
 export class Revisions {
   readonly #built = new Map<string, BuiltRevision>();
-
-  constructor() {
-    // Also remove the temporary folders if the program is interrupted during a build.
-    process.once('exit', () => this.remove());
-  }
+  readonly #onExit = (): void => this.remove();
 
   /** Returns the path of the compiled lock design at this git revision. Compiles each revision only once. */
   async strategyFile(revision: string, strategy: string): Promise<{ readonly file: string; readonly commit: string }> {
@@ -46,6 +42,7 @@ export class Revisions {
   remove(): void {
     for (const { folder } of this.#built.values()) rmSync(folder, { recursive: true, force: true });
     this.#built.clear();
+    process.off('exit', this.#onExit);
   }
 
   async #commitOf(revision: string): Promise<string> {
@@ -80,6 +77,8 @@ export class Revisions {
   async #build(revision: string, commit: string): Promise<BuiltRevision> {
     const folder = newProcessFolder(revisionPrefix);
     const built = { commit, folder };
+    // Also remove the temporary folders if the program is interrupted during a build.
+    if (this.#built.size === 0) process.on('exit', this.#onExit);
     this.#built.set(commit, built);
     try {
       const archive = join(folder, 'revision.tar');
