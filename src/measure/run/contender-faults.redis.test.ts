@@ -1,6 +1,12 @@
 // @module-tag long
 import { afterEach, describe, expect, it } from 'vitest';
-import { rowFlags, type GrantRows, type Isolate } from '../../contract/index.js';
+import {
+  rowFlags,
+  type AffectedContender,
+  type GrantRows,
+  type Isolate,
+  type TraceStep,
+} from '../../contract/index.js';
 import { delay } from '../../base/clock.js';
 import accounting from '../../verify/checks/accounting.js';
 import { historyOf, verdictOf } from '../../verify/checks/testing.js';
@@ -27,6 +33,12 @@ function expectSums({ counters, rows }: Ended): void {
   expect(verdict).toMatchObject({ verdict: 'pass', evidence: [] });
 }
 
+/** Returns the step in which an affected client got its lock. Its token is an alias, because a trace has no real ones. */
+function grantOf({ trace, rows }: Ended, { contender, atMs }: AffectedContender): TraceStep {
+  const grants = trace.filter(({ what, atNs }) => what === 'granted' && atNs <= atMs * 1e6);
+  return grants.findLast(({ atNs }) => rows.contender[rows.enterNs.indexOf(atNs)] === contender)!;
+}
+
 describe.each(['thread', 'process'] as const)('in a %s', (isolate) => {
   const tags = isolate === 'process' ? ['long'] : [];
   it('a holder is paused beyond its lease, together with its worker, but not the main thread', { tags }, async () => {
@@ -41,14 +53,13 @@ describe.each(['thread', 'process'] as const)('in a %s', (isolate) => {
     expect(caught!.token).toMatch(/^[0-9a-f]{32}$/);
     const ended = await run.end();
     expectSums(ended);
+    const granted = grantOf(ended, caught!);
     const steps = ended.trace.filter(({ what }) => what === 'stalls' || what === 'continues');
     expect(steps.map(({ what, token }) => [what, token])).toEqual([
-      ['stalls', caught!.token],
-      ['continues', caught!.token],
+      ['stalls', granted.token],
+      ['continues', granted.token],
     ]);
-    const granted = ended.trace.find(({ what, token }) => what === 'granted' && token === caught!.token)!;
     const row = ended.rows.enterNs.indexOf(granted.atNs);
-    expect(ended.rows.contender[row]).toBe(caught!.contender);
     expect(ended.rows.leaveNs[row]).toBeLessThanOrEqual(ended.rows.validUntilNs[row] + 1000);
     expect(ended.trace.some(({ what, answer }) => what === 'SET' && answer === 'OK')).toBe(true);
     expect(ended.trace.some(({ what, answer }) => what === 'compare-and-delete' && answer === '1')).toBe(true);
@@ -78,8 +89,9 @@ describe.each(['thread', 'process'] as const)('in a %s', (isolate) => {
     const ended = await run.end();
     expectSums(ended);
     // The server extended the lease, but the client read the answer only after the lease had ended.
+    const granted = grantOf(ended, caught!);
     const answered = ended.trace.find(
-      ({ token, what, answer }) => token === caught!.token && what === 'compare-and-expire' && answer !== null,
+      ({ token, what, answer }) => token === granted.token && what === 'compare-and-expire' && answer !== null,
     );
     expect(answered).toMatchObject({ answer: '1' });
     expect(flagged(ended.rows, rowFlags.lost).length).toBeGreaterThan(0);
@@ -96,14 +108,14 @@ describe.each(['thread', 'process'] as const)('in a %s', (isolate) => {
     expect((await second!.over).outcome).toBe('released');
     const ended = await run.end();
     expectSums(ended);
-    const insideMs = (token: string | null): number => {
-      const { atNs } = ended.trace.find((step) => step.what === 'granted' && step.token === token)!;
+    const insideMs = (holder: AffectedContender): number => {
+      const { atNs } = grantOf(ended, holder);
       const row = ended.rows.enterNs.indexOf(atNs);
       return (ended.rows.leaveNs[row] - atNs) / 1e6;
     };
-    expect(insideMs(first!.token)).toBeGreaterThan(150);
-    expect(insideMs(first!.token)).toBeLessThan(10_000);
-    expect(insideMs(second!.token)).toBeLessThan(10_000);
+    expect(insideMs(first!)).toBeGreaterThan(150);
+    expect(insideMs(first!)).toBeLessThan(10_000);
+    expect(insideMs(second!)).toBeLessThan(10_000);
   });
 
   it('a fault is disarmed if its event does not happen in time, and several faults can be armed at once', async () => {
