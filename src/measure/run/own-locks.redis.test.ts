@@ -32,7 +32,7 @@ export default ({ urls }) => {
   it('gets whole seconds in each part of a run, and the plan names the TTL of late releases', async () => {
     const plan = await planOf({ strategy: `${strategy},single` });
     expect(plan.measurements.map(({ settings }) => settings.ttlMs ?? plan.ttlMs)).toEqual([2000, 2000, 1000]);
-    expect(describePlan(plan).join('\n')).toMatch(/^late-release phase: .* TTL 1s$/m);
+    expect(describePlan(plan).join('\n')).toMatch(/^late-release phase: .* TTL 1s, unless the search for bugs/m);
     expect(describePlan(await planOf({ strategy: 'single' })).join('\n')).toMatch(
       /^late-release phase: .* TTL 200ms$/m,
     );
@@ -64,7 +64,7 @@ export default ({ urls }) => {
     const result = await measure({ strategy, duration: '5s' }, flawless, short);
     const { answer, intro } = runPage(result);
     expect(result.exitCode).toBe(0);
-    expect(answer[0]).toMatch(
+    expect(answer.join('\n')).toMatch(
       /after lease expiry is inconclusive\. .* with a TTL of 200ms, .* ERR value is not an integer/,
     );
     expect(intro).toContain('TTL in the late-release phase: 200ms');
